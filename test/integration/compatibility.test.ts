@@ -85,6 +85,15 @@ test('JSON, YAML and protobuf of every kind', async () => {
   await expectDigests('encodings', entries);
 });
 
+test('every list has its metadata and items under the protobuf tags 1 and 2', () => {
+  const tags = samples.flatMap(({ name, resource: { group, version }, gvk }) => {
+    const fields = model.kind(group, version, `${gvk.kind}List`)?.proto;
+    return fields ? `${name} ${fields.map(({ field, tag }) => `${field.name}=${tag}`)}` : [];
+  });
+  expect(tags).toContain('v1/Pod metadata=1,items=2');
+  expect(tags.filter((line) => !line.endsWith(' metadata=1,items=2'))).toEqual([]);
+});
+
 test('defaults and validation errors of every kind', async () => {
   const entries: [string, unknown][] = [];
   for (const { name, resource, objects } of samples) {

@@ -9,6 +9,7 @@ import { pods } from '../../kube/api/core/v1.gen.ts';
 import { isNotFound } from '../../kube/api/machinery/errors.ts';
 import type { KubeObject } from '../../kube/api/machinery/resource.ts';
 import { nodes as nodeMetrics, pods as podMetrics } from '../../kube/api/metrics/v1beta1.gen.ts';
+import { formatTime } from '../../kube/schema/scalars/time.ts';
 import { FakeClock, startCluster, type TestCluster } from '../../testing/cluster/index.ts';
 
 let cluster: TestCluster;
@@ -46,6 +47,7 @@ describe('metrics.k8s.io', () => {
         kind: 'PodMetrics',
         apiVersion: 'metrics.k8s.io/v1beta1',
         metadata: { name: 'a', namespace: 'default', labels: { app: 'web' } },
+        timestamp: formatTime(clock.now()),
         window: '1s',
         containers: [
           { name: 'one', usage: { cpu: '250m', memory: '64Mi' } },

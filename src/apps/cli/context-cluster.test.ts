@@ -42,6 +42,12 @@ it('accepts --data-dir with another address of that cluster, but not with its co
   expect(() => select('https://127.0.0.1:2', 'old', { dataDir: original })).toThrow('select different clusters');
 });
 
+it.each([true, false])('accepts --name only with a context of that cluster (client: %s)', (isClient) => {
+  const named = { isClient, name: 'copy', dataDir: copy };
+  expect(select('https://127.0.0.1:2', 'old', named)).toBe(copy);
+  expect(() => select('https://127.0.0.1:1', 'new', named)).toThrow(/^--name copy and .* select different clusters/);
+});
+
 it('refuses a mistyped name beside a valid kubeconfig', () => {
   const mistyped = { isClient: true, name: 'cpy', dataDir: join(dir, 'cpy') };
   expect(() => select('https://127.0.0.1:2', 'old', mistyped)).toThrow('No cluster in');

@@ -226,3 +226,9 @@ it('listens where a port asks, up to the limit, and off Linux not beside a wildc
   );
   expect([ports.length, problems.length]).toEqual([MAX_PORTS, MAX_PORTS]);
 });
+
+it.each(['TCP', 'UDP'] as const)('an error of a %s listener does not end the forwarder', async (protocol) => {
+  const host = new FakeHost();
+  await listenersWith().sync([wants(1, protocol)]);
+  expect(host.listeners.get('127.0.0.1:1')?.emit('error', new Error('EMFILE'))).toBe(true);
+});

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { afterAll, expect, onTestFinished, test, vi } from 'vitest';
 import { freePort } from '../../../test/support/free-port.ts';
 import { podDraft } from '../../../test/support/pods.ts';
+import { MemoryStore } from '../../control-plane/store/memory.ts';
 import { deployments } from '../../kube/api/apps/v1.gen.ts';
 import {
   configmaps,
@@ -19,13 +20,13 @@ import { isNotFound } from '../../kube/api/machinery/errors.ts';
 import { volumeattributesclasses } from '../../kube/api/storage/v1.gen.ts';
 import { createHttpClient } from '../../kube/client/http/http-client.ts';
 import { parseKubeconfig } from '../../kube/client/http/kubeconfig.ts';
-import { realClock } from '../../lib/async/clock.ts';
+import { FakeClock, realClock } from '../../lib/async/clock.ts';
 import { silent } from '../../lib/log.ts';
 import { ephemeralCertificates } from '../../machine/pki/ephemeral.ts';
 import { buildKubeconfig } from '../../machine/pki/kubeconfig.ts';
 import { startEtcdStub } from './etcd.ts';
 import { parseApiServerFlags } from './flags.ts';
-import { startTestApiServer, type TestApiServerOptions } from './server.ts';
+import { startCompaction, startTestApiServer, type TestApiServerOptions } from './server.ts';
 
 const dir = mkdtempSync(join(tmpdir(), 'skiff-envtest-'));
 afterAll(() => rmSync(dir, { recursive: true }));
@@ -121,4 +122,16 @@ test('objects outlast a restart of the API server, and a loss is logged', async 
 
   await start({ log }, `--etcd-servers=${url}`);
   expect(log.error).toHaveBeenCalledWith(expect.stringContaining('starting without the objects'));
+});
+
+test('history is compacted every five minutes, as by kube-apiserver', async () => {
+  const clock = new FakeClock();
+  const store = new MemoryStore({ clock });
+  vi.spyOn(store, 'revision').mockResolvedValueOnce(7).mockResolvedValue(9);
+  const compact = vi.spyOn(store, 'compact').mockResolvedValue();
+  onTestFinished(startCompaction(store, clock).stop);
+  await clock.advance(599_000);
+  expect(compact.mock.calls).toEqual([]);
+  await clock.advance(1_000);
+  expect(compact.mock.calls).toEqual([[7]]);
 });

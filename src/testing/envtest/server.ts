@@ -16,7 +16,7 @@ import type { Store } from '../../control-plane/store/store.ts';
 import { type AssemblyOptions, startControlPlane, startSimulatedCluster } from '../../daemons/exports.ts';
 import { ComponentManager } from '../../kube/component-base/component.ts';
 import { warnOfUnsupportedGates } from '../../kube/component-base/features.ts';
-import { realClock } from '../../lib/async/clock.ts';
+import { type Clock, realClock } from '../../lib/async/clock.ts';
 import { readBounded } from '../../lib/fs/text-file.ts';
 import type { Logger } from '../../lib/log.ts';
 import { Registry } from '../../lib/metrics.ts';
@@ -143,20 +143,20 @@ async function start(options: TestApiServerOptions, manager: ComponentManager): 
     const components = () => ({ controllers: { only, rootCA: { current: () => rootCA }, ...lenient, ...alone } });
     await startControlPlane(manager, { ...common, components });
   }
-  manager.add('compaction', startCompaction(store));
+  manager.add('compaction', startCompaction(store, realClock));
   log.info({ port, ms: Math.round(performance.now() - started) }, 'ready');
   return manager;
 }
 
-function startCompaction(store: Store): { stop(): void } {
+export function startCompaction(store: Store, clock: Clock): { stop(): void } {
   let before = 0;
   const compact = async () => {
     if (before > store.compactedRevision) await store.compact(before);
     before = await store.revision();
-    timer = realClock.after(compactionMs, compactSoon);
+    timer = clock.after(compactionMs, compactSoon);
   };
   const compactSoon = () => void compact().catch(() => {}); // the store was closed
-  let timer = realClock.after(compactionMs, compactSoon);
+  let timer = clock.after(compactionMs, compactSoon);
   return { stop: () => timer.stop() };
 }
 

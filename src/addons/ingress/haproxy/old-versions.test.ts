@@ -2,6 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
+import { FakeHost } from '../../../../test/support/fake-host.ts';
 import { inDialect, readDialect } from './old-versions.ts';
 
 const config = `global
@@ -52,4 +53,13 @@ test("detects HAProxy's version and features, and rejects 2.2", async () => {
   expect(await read('2.4.0', 1)).toMatchObject({ version: '2.4.0', hasIdleClose: false });
   expect(await read('2.4.24', 0)).toMatchObject({ version: '2.4.24', hasIdleClose: true });
   await expect(read('2.2.9', 0)).rejects.toThrow('HAProxy 2.2.9 on the node is too old; install 2.4 or later');
+});
+
+test("takes the distribution's CA bundle", async () => {
+  const host = new FakeHost();
+  const program = host.install('haproxy', () => 'HAProxy version 2.4.24');
+  host.hide('/etc/pki');
+  expect((await readDialect(program, host.dir)).caBundle).toBe('/etc/ssl/certs/ca-certificates.crt');
+  host.write('/etc/pki/tls/certs/ca-bundle.crt');
+  expect((await readDialect(program, host.dir)).caBundle).toBe('/etc/pki/tls/certs/ca-bundle.crt');
 });

@@ -210,7 +210,7 @@ describe('Aggregator', () => {
       `${PATH}/namespaces/default/things?dryRun=All`,
       'POST',
       { 'X-Remote-User': 'somebody', 'X-Remote-Extra-Power': 'all', 'content-type': 'application/json' },
-      '{"kind":"Thing"}',
+      '{"kind":"Thing","size":"größer"}',
     );
     expect(answer.statusCode).toBe(201);
     expect(answer.headers.warning).toBe('299 - "old"');
@@ -219,7 +219,7 @@ describe('Aggregator', () => {
     expect(got).toMatchObject({
       method: 'POST',
       url: `${PATH}/namespaces/default/things?dryRun=All`,
-      body: '{"kind":"Thing"}',
+      body: '{"kind":"Thing","size":"größer"}',
     });
     expect(got?.headers['x-remote-user']).toBe('kubernetes-admin');
     expect(got?.headers['x-remote-group']).toContain('system:masters');

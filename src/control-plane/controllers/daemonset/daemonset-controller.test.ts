@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { NAMESPACE, type TestCluster, testCluster } from '../../../../test/support/controller-cluster.ts';
 import { controllerrevisions, type DaemonSet, daemonsets } from '../../../kube/api/apps/v1.gen.ts';
-import { nodes, pods } from '../../../kube/api/core/v1.gen.ts';
+import { events, nodes, pods } from '../../../kube/api/core/v1.gen.ts';
 import type { Draft } from '../../../kube/api/machinery/resource.ts';
 import { int64 } from '../../../kube/schema/json/int64.ts';
 import { REVISION_LABEL } from '../shared/revisions.ts';
@@ -255,4 +255,12 @@ test('a deleted current revision is created again, and an orphaned one adopted',
   await api.patch(NAMESPACE, name, { type: 'merge', body: { metadata: { ownerReferences: null } } });
   await cluster.quiet();
   expect((await cluster.get(controllerrevisions, name)).metadata.ownerReferences).toMatchObject([{ uid }]);
+});
+
+test('an update does not delete a pod again that the same sync has removed from its node', async () => {
+  await cluster.create(daemonsets, agent());
+  await change({ template: template('v2', { nodeSelector: { disk: 'ssd' } }) });
+  expect(await places()).toBe('a:v2 b:v2');
+  const deletions = (await cluster.list(events)).filter(({ reason }) => reason?.endsWith('Delete'));
+  expect(deletions.map(({ reason, count }) => `${reason} ${count}`)).toEqual(Array(3).fill('SuccessfulDelete 1'));
 });

@@ -371,3 +371,11 @@ test('a large Job creates pods without delay, and rate-limits its other syncs', 
   await cluster.advance(statusSyncInterval(1100));
   expect(await status()).toMatchObject({ active: 1099 });
 });
+
+test('counts a pod in the sync that releases it, without waiting for its informers', async () => {
+  await cluster.create(jobs, work());
+  cluster.lag = { pods: 10_000, jobs: 60_000 };
+  await cluster.finish('Succeeded');
+  await cluster.advance(12_000);
+  expect((await status()).succeeded).toBe(1);
+});

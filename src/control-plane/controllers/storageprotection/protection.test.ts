@@ -145,3 +145,18 @@ test('keeps a class of volume attributes as long as a claim or a volume names it
   await cluster.quiet();
   expect(await cluster.list(volumeattributesclasses)).toEqual([]);
 });
+
+test('with a grace period, no finalizer is added, and one is removed only after that period', async () => {
+  await cluster.stop();
+  cluster = await testCluster((context) => startPvProtectionController({ ...context, protectionGraceMs: 3_000 }));
+  const spec = { accessModes: ['ReadWriteOnce' as const], capacity: { storage: '1Gi' }, hostPath: { path: '/v' } };
+  const finalizers = ['kubernetes.io/pv-protection'];
+  const all = async () => (await cluster.list(persistentvolumes)).map(({ metadata }) => metadata.finalizers);
+  await cluster.create(persistentvolumes, { metadata: { name: 'a' }, spec });
+  await cluster.create(persistentvolumes, { metadata: { name: 'b', finalizers }, spec });
+  await cluster.client.resource(persistentvolumes).delete('', 'b');
+  await cluster.advance(2_000);
+  expect(await all()).toEqual([undefined, finalizers]);
+  await cluster.advance(1_000);
+  expect(await all()).toEqual([undefined]);
+});

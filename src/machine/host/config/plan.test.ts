@@ -168,3 +168,10 @@ test("a simulated cluster's settings are those that the user chose, and the view
   ]);
   expect(() => requireServer(paths.dataDir)).toThrow('skiff up');
 });
+
+test('the settings to apply reset what the file leaves out', async () => {
+  const host = new FakeHost();
+  host.setUp({ serverFlags: ['request-timeout=1h'], agentFlags: ['max-pods=50'] });
+  const { settings } = await planConfig(host.paths.dataDir, FILE);
+  expect(settings).toEqual({ serverFlags: ['request-timeout='], agentFlags: ['max-pods='] });
+});

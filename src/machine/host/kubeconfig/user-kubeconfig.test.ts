@@ -55,6 +55,14 @@ it('removes the kubeconfig and directory that it created, even if HOME differs a
   expect(listTree(home)).toEqual([]);
 });
 
+it('still removes what it created after a second start', () => {
+  const { add, remove, home } = setUp();
+  add({ HOME: home });
+  add({ HOME: home });
+  remove({ HOME: home });
+  expect(listTree(home)).toEqual([]);
+});
+
 it("keeps another cluster's context of the same name, and makes it current again", () => {
   const { add, remove, file, paths } = setUp();
   writeFileSync(file, foreign(paths.instance));

@@ -37,7 +37,8 @@ async function setUp(host = new FakeHost()) {
     [],
     { mode: 'enabled', activeKey: 'key' },
   ];
-  const trustedKeys = () => trustedKeysOf(keeper.current);
+  const lingeringKeys: string[] = [];
+  const trustedKeys = () => [...trustedKeysOf(keeper.current), ...lingeringKeys];
   const cluster = await serveCluster(paths, {
     [CREDENTIALS_PATH]: credentialsHandler(retirements, () => ({ trustedKeys: trustedKeys(), secretFlags })),
     async [SECRETS_ENCRYPTION_PATH]({ exchange, query }) {
@@ -63,6 +64,7 @@ async function setUp(host = new FakeHost()) {
     host,
     retirements,
     trustedKeys,
+    lingeringKeys,
     secretFlags,
     encryption,
     retire: (name: string, flags: Partial<RetireOptions> = {}) =>
@@ -184,6 +186,17 @@ test("a server's keys are replaced once, and refused only when no node depends o
     ['b', 'b', true, false],
     ['b-2', 'b', true, false],
   ]);
+});
+
+test('a server is not retired while any one of its keys is still trusted', async () => {
+  const { addNode, retire, trustedKeys, lingeringKeys } = await setUp();
+  await addNode('b', 'True', SERVER, at('192.0.2.2'));
+  for (const key of trustedKeys()) {
+    lingeringKeys[0] = key;
+    expect(await retire('b', { yes: true })).toMatch(/Error: .*the server https:/s);
+  }
+  lingeringKeys.pop();
+  expect(await retire('b', { yes: true })).toContain('b is retired.');
 });
 
 test('a server leaves etcd before any key is replaced, unless the quorum needs it', async () => {

@@ -44,6 +44,13 @@ export function triggersToWatch({ services }: Project, { strict }: WatchSettings
   return triggers;
 }
 
+export const withRebuilds = (services: readonly Service[], isRebuilt: (service: Service) => boolean): Service[] =>
+  services.map((service) =>
+    service.build && isRebuilt(service)
+      ? { ...service, imagePolicy: { ...service.imagePolicy, pull: 'build' } }
+      : service,
+  );
+
 /** Starts or updates the project. Unlike `up --build`, it builds only the services for which `isRebuilt` holds. */
 export function upWithBuilds(
   connection: Connection,
@@ -51,17 +58,13 @@ export function upWithBuilds(
   project: Project,
   isRebuilt: (service: Service) => boolean,
 ): Promise<void> {
-  const withPolicy = (service: Service): Service =>
-    service.build && isRebuilt(service)
-      ? { ...service, imagePolicy: { ...service.imagePolicy, pull: 'build' } }
-      : service;
   return bringUp(
     connection,
     flags,
     convertProject(project, () => {}),
     {
       prepareImages: (all) =>
-        prepareImages(connection, { ...flags, build: undefined, pull: undefined }, all.map(withPolicy)),
+        prepareImages(connection, { ...flags, build: undefined, pull: undefined }, withRebuilds(all, isRebuilt)),
       wait: false,
       removeOrphans: false,
       timeoutMs: waitMs(flags),
