@@ -20,6 +20,7 @@ const CONFIG = 'CreateContainer a#0.config';
 const IN = 'inside a#0';
 const FAILED = 'event Warning Failed a: Error:';
 const UNHEALTHY = 'event Warning Unhealthy a: Readiness probe failed:';
+const PROBED = { ports: [{ name: 'web', containerPort: 80 }], readinessProbe: { httpGet: { port: 'web' } } };
 const NO_SANDBOX = 'event Warning FailedCreatePodSandBox pod: Failed to create pod sandbox:';
 const REJECTED = 'Pod was rejected:';
 const NO_KEY = "couldn't find key k in Secret ns/s";
@@ -250,14 +251,28 @@ export const examples: readonly (readonly [string, string | Example, ...(string 
     { a: {} },
     'StopContainer a#0 = 4 => 0',
   ],
-  ['that is ending', `+${UNHEALTHY} EOF`, `+${UNHEALTHY} 503`],
+  [
+    'that is ending',
+    { facts: [`+${UNHEALTHY} Get "http://IP:80/": EOF`], a: PROBED },
+    `+${UNHEALTHY} 503`,
+    `+${UNHEALTHY} Get "http://IP:81/": EOF`,
+    '+event Warning Unhealthy a: Readiness probe errored in exec',
+    { a: { readinessProbe: { tcpSocket: { port: 80 } } } },
+    { a: {} },
+  ],
   ['killed sandbox', { facts: [` ${IN} served GET /`, '+inside a#1 served GET /'], steps: kills }, { steps: [] }],
   [
     'fewer rounds',
     { facts: ['inside a#1 variable V = x', 'inside a#2 variable V = => x'], looping: new Set('a') },
     { looping: new Set('b') },
   ],
-  ['first probe', `+${UNHEALTHY} connection refused`, { a: { args: ['doomed'] } }],
+  [
+    'first probe',
+    { facts: [`+${UNHEALTHY} dial tcp IP:80: connect: connection refused`], a: PROBED },
+    `+${UNHEALTHY} dial tcp IP:81: connect: connection refused`,
+    { a: { ...PROBED, args: ['doomed'] } },
+    { a: { livenessProbe: { httpGet: { port: 80 } } } },
+  ],
   [
     '25 Normal',
     { facts: ['-event Normal X a: x', ...Array.from({ length: 25 }, (_, i) => ` event Normal X a: ${i}`)] },

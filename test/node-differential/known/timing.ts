@@ -2,6 +2,7 @@ import { isSidecar } from '../../../src/kube/api/helpers/pod-containers.ts';
 import type { Facts } from '../report.ts';
 import { wordsOf } from '../rest.ts';
 import {
+  type Context,
   containerOf,
   either,
   fits,
@@ -13,6 +14,18 @@ import {
   onlySkiff,
   statusOf,
 } from './rules.ts';
+
+/** The probe of an Unhealthy event, if the container has it and the event names no other port. */
+function failedProbe(fact: string, context: Context) {
+  const container = containerOf(fact, context);
+  const named = /^event Warning Unhealthy \S+: (\w+) probe /.exec(fact)?.[1]?.toLowerCase();
+  const kind = (['liveness', 'readiness', 'startup'] as const).find((one) => one === named);
+  const probe = kind && container?.[`${kind}Probe`];
+  const port = (probe?.httpGet ?? probe?.tcpSocket)?.port;
+  const number = container?.ports?.find(({ name }) => name === port)?.containerPort ?? port;
+  const dialled = /(?:dial tcp |Get "https?:\/\/)[^\s/]+:(\d+)/.exec(fact)?.[1];
+  return dialled === undefined || Number(dialled) === number ? probe : undefined;
+}
 
 /** What depends on the moment of the snapshot, with either kubelet. */
 export const timing: readonly KnownDifference[] = [
@@ -68,10 +81,15 @@ export const timing: readonly KnownDifference[] = [
   },
   {
     reason: 'A probe may meet a container that is ending',
-    matches: ({ fact }) =>
-      /^event Warning Unhealthy \S+: \w+ probe (errored .*(exec|task|container)|failed: .*(connection reset|EOF|broken pipe|i\/o timeout|no route to host|awaiting headers))/.test(
-        fact,
-      ),
+    matches: ({ fact }, context) => {
+      const probe = failedProbe(fact, context);
+      if (probe?.exec) return /probe errored .*(exec|task|container)/.test(fact);
+      if (probe?.tcpSocket) return /probe failed: .*(connection reset|i\/o timeout|no route to host)/.test(fact);
+      return (
+        !!probe?.httpGet &&
+        /probe failed: .*(connection reset|EOF|broken pipe|i\/o timeout|no route to host|awaiting headers)/.test(fact)
+      );
+    },
   },
   {
     reason: 'A probe may wait for its timeout at the address of a killed sandbox, and not reach the next one meanwhile',
@@ -96,11 +114,11 @@ export const timing: readonly KnownDifference[] = [
   },
   {
     reason: 'The first probe may come before the container listens',
-    matches: ({ fact }, { pod }) => {
-      const name = /^event Warning Unhealthy (\S+): \w+ probe failed: .*connection refused$/.exec(fact)?.[1];
-      return (
-        name !== undefined && (!wordsOf(pod, name).includes('doomed') || pod.metadata.deletionTimestamp !== undefined)
-      );
+    matches: ({ fact }, context) => {
+      const { pod } = context;
+      const probe = failedProbe(fact, context);
+      if (!probe || probe.exec || !/probe failed: .*connection refused$/.test(fact)) return false;
+      return !wordsOf(pod, nameIn(fact)).includes('doomed') || pod.metadata.deletionTimestamp !== undefined;
     },
   },
   {
