@@ -258,9 +258,9 @@ test('a deleted current revision is created again, and an orphaned one adopted',
 });
 
 test('an update does not delete a pod again that the same sync has removed from its node', async () => {
-  await cluster.create(daemonsets, agent());
+  const metadata = { labels: { app: 'agent' }, finalizers: ['example.com/slow'] };
+  await cluster.create(daemonsets, agent({ template: { ...template('v1'), metadata } }));
   await change({ template: template('v2', { nodeSelector: { disk: 'ssd' } }) });
-  expect(await places()).toBe('a:v2 b:v2');
   const deletions = (await cluster.list(events)).filter(({ reason }) => reason?.endsWith('Delete'));
   expect(deletions.map(({ reason, count }) => `${reason} ${count}`)).toEqual(Array(3).fill('SuccessfulDelete 1'));
 });

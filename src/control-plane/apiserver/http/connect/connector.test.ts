@@ -369,6 +369,12 @@ test('proxies', async () => {
 const nodeProxy = '/api/v1/nodes/https:n:/proxy';
 const addNode = () => server.core.put('nodes', { apiVersion: 'v1', kind: 'Node', metadata: { name: 'n' } });
 
+test('the proxy states the length of a body in bytes', async () => {
+  addNode();
+  await server.http1('POST', nodeProxy, {}, 'größer');
+  expect(asked.map(({ headers }) => headers['content-length'])).toEqual(['8']);
+});
+
 test('GET and HEAD of a proxy without a trailing slash answer 301, and nothing else does', async () => {
   addNode();
   for (const method of ['GET', 'HEAD']) {
