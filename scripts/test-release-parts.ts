@@ -19,6 +19,7 @@ const suite = (...args: string[]): Part['command'] => [process.execPath, 'script
 
 /** These overload the machine themselves, by as much as their deadlines allow. */
 const OVERLOADING = [
+  'test/long/overloaded.long.test.ts',
   'test/long/rolling-updates.long.test.ts',
   'test/long/tenant-memory.long.test.ts',
   'node-differential',

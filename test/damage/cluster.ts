@@ -2,12 +2,13 @@ import * as v from 'valibot';
 import { validateJson } from '../../src/lib/validate.ts';
 import { eventually } from '../support/eventually.ts';
 import { Lan, type Machine } from '../support/hosts/machines.ts';
+import { SHORT_PRESSURE } from '../support/hosts/short-pressure.ts';
 import { copyBusybox } from '../support/hosts/workloads/multi-node.ts';
 import { applicationOn, Judge } from './application.ts';
 
 /** Small, so that they can be filled. */
 const OWN_DISKS = `truncate -s 600M disk; mkfs.ext4 -qm0 -N 20000 disk; mount -o loop disk /var/lib
-  mount -o remount,size=64m,nr_inodes=10000 /run; mkdir saved`;
+  mount -o remount,size=64m,nr_inodes=10000 /run; mkdir saved; echo '${SHORT_PRESSURE}' >kubelet.yaml`;
 
 export type DamageCluster = Awaited<ReturnType<typeof startCluster>>;
 
@@ -17,8 +18,8 @@ export async function startCluster() {
   try {
     const [server, agent] = [await lan.add('one'), await lan.add('two')];
     for (const machine of lan.machines) await Promise.all([machine.sh(OWN_DISKS), copyBusybox(machine)]);
-    await server.sh('skiff up');
-    await agent.join(server, 'agent');
+    await server.sh('skiff up --kubelet-config kubelet.yaml');
+    await agent.join(server, 'agent', '--kubelet-config kubelet.yaml');
     for (const machine of lan.machines) await machine.sh('skiff image load busybox.tar');
     await server.sh('kubectl apply -f -', applicationOn('one') + applicationOn('two'));
     const judge = new Judge(server);

@@ -21,6 +21,8 @@ const GROUP_MS = 75_000;
 
 type Role = 'server' | 'agent';
 let cluster = await startCluster();
+for (const signal of ['SIGINT', 'SIGTERM'])
+  process.once(signal, () => void cluster[Symbol.asyncDispose]().finally(() => process.exit(1)));
 const verdicts: string[] = [];
 
 /** The joined node gets the faults of a node, and the server those that only it can have. Both have their disks filled. */

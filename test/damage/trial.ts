@@ -55,8 +55,7 @@ export class Trial {
     if (commands.length === 0 && !isNamed(advice))
       return { verdict: 'NO REMEDY', detail: `${advice}\n${failure ?? ''}` };
     const said = commands.length > 0 ? await this.#paste(commands) : await this.#machine.sh('bash', fault.undo);
-    if (await this.recovers(3 * HEAL_MS))
-      return { verdict: commands.length > 0 ? 'repaired' : 'put back', detail: advice };
+    if (await this.recovers(HEAL_MS)) return { verdict: commands.length > 0 ? 'repaired' : 'put back', detail: advice };
     return { verdict: 'NO REMEDY', detail: [advice, said, await this.#complaint(), await this.#failure()].join('\n') };
   }
 

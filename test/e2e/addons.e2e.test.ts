@@ -59,6 +59,15 @@ describe.skipIf(reason !== undefined)('skiff addon', () => {
     expect(await cluster.skiff('status')).toMatchObject({ code: 0 });
   });
 
+  it('fails status while no sandbox can start', async () => {
+    const leases = join(cluster.dataDir, 'cni/state/leases');
+    await cluster.namespace.sh(`mv ${leases} ${leases}.away; touch ${leases}`);
+    const status = await cluster
+      .skiff('status')
+      .finally(() => cluster.namespace.sh(`rm ${leases}; mv ${leases}.away ${leases}`));
+    expect(status).toMatchObject({ code: 1, stdout: expect.stringMatching(/^✗ sandbox .*not a directory.*✓ writes/s) });
+  });
+
   it('serves static hosts, reports an invalid key and exports metrics', async () => {
     const data = { hosts: '192.0.2.7 nas.lan', stubDomains: '{corp: [nonsense]}' };
     await cluster.apply({

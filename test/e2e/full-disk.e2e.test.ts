@@ -1,10 +1,11 @@
 import { spawnSync } from 'node:child_process';
-import { closeSync, openSync, rmSync, statfsSync, writeSync } from 'node:fs';
+import { closeSync, openSync, rmSync, statfsSync, writeFileSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { eventually } from '../support/eventually.ts';
 import { kill, machineParts } from '../support/hosts/machine-parts.ts';
 import { whyNoContainers, whyNoKubectl } from '../support/hosts/requirements.ts';
+import { SHORT_PRESSURE } from '../support/hosts/short-pressure.ts';
 import { SkiffCluster } from '../support/hosts/skiff-cluster.ts';
 import { Load } from '../support/hosts/workloads/load.ts';
 import { runOnePod, startWeb, webContainers } from '../support/hosts/workloads/web.ts';
@@ -26,7 +27,9 @@ describe.skipIf(reason !== undefined)('a cluster on a full disk', () => {
     const mounted = spawnSync('mount', ['-t', 'tmpfs', '-o', 'size=128m', 'tmpfs', cluster.home], { encoding: 'utf8' });
     if (mounted.status !== 0) throw new Error(`mount: ${mounted.stderr}`);
     filler = join(cluster.home, 'filler');
-    await cluster.up();
+    const config = join(cluster.home, 'kubelet.yaml');
+    writeFileSync(config, SHORT_PRESSURE);
+    await cluster.up('--kubelet-config', config);
     url = await startWeb(cluster, staying);
   });
 
@@ -83,6 +86,10 @@ describe.skipIf(reason !== undefined)('a cluster on a full disk', () => {
 
       expect(await cluster.kubectl(['get', 'nodes', '-o', 'name'])).toBe('node/node-a\n');
       expect(await cluster.fetch(url)).toMatch(/^web-/);
+      expect(await cluster.skiff('status')).toMatchObject({
+        code: 1,
+        stdout: expect.stringMatching(/^✗ disk +only 0.0 GiB/),
+      });
 
       const healedAt = Date.now();
       rmSync(filler);
@@ -92,8 +99,7 @@ describe.skipIf(reason !== undefined)('a cluster on a full disk', () => {
       expect(await load.lost()).toEqual([]);
       await eventually(() => runOnePod(cluster, 'after-full', staying));
       expect(await webContainers(cluster)).toEqual(containers);
-      const status = await cluster.skiff('status');
-      expect(status).toMatchObject({ code: 0, stderr: '' });
+      await eventually(async () => expect(await cluster.skiff('status')).toMatchObject({ code: 0, stderr: '' }));
     } finally {
       load.kill();
       rmSync(filler, { force: true });

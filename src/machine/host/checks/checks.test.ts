@@ -59,7 +59,7 @@ it('passes at each limit', () => {
   expect(checkDisk('/d', { ...disk, bavail: 5, ffree: 5 }, false).healthy).toBe(true);
 });
 
-it('shows pressure without failing', () => {
+it('fails for a node under pressure', () => {
   const conditions = Object.entries({ Ready: 'True', DiskPressure: 'True', PIDPressure: 'False' }).map(
     ([type, status]) => ({ type, status }),
   );
@@ -68,7 +68,8 @@ it('shows pressure without failing', () => {
       checks: [checkNodeStatus({ ...node(''), status: { conditions } }), failed('b', 'bad', 'one\ntwo')],
     }),
   ).toMatchInlineSnapshot(`
-    "✓ node a         ready; DiskPressure: new pods may be rejected
+    "✗ node a         refuses new pods under DiskPressure
+                     Free some of that resource on the node. By default, the condition ends five minutes after the shortage.
     ✗ b              bad
                      one
                      two"

@@ -90,8 +90,12 @@ export function checkNodeStatus(
   if (policyFailure)
     return failed(title, `NetworkPolicy enforcement fails: ${policyFailure}`, 'See "skiff logs agent" on that node.');
   const pressures = conditions.filter(({ type, status }) => type.endsWith('Pressure') && status === 'True');
-  // A pressure condition outlasts its cause by minutes, so it is shown but does not fail the check.
-  return passed(title, ['ready', ...pressures.map(({ type }) => `${type}: new pods may be rejected`)].join('; '));
+  if (pressures.length === 0) return passed(title, 'ready');
+  return failed(
+    title,
+    `refuses new pods under ${pressures.map(({ type }) => type).join(' and ')}`,
+    'Free some of that resource on the node. By default, the condition ends five minutes after the shortage.',
+  );
 }
 
 /** `slowdown` is the number of tasks for each CPU. */

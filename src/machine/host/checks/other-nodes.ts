@@ -68,10 +68,7 @@ export async function checkOtherNodes(client: Client, nodes: readonly Node[]): P
     const status = checkNodeStatus(node);
     const answer = tried.has(node) ? await askServer(client, `${CHECK_PATHS.node}?name=${name}`) : undefined;
     if (answer?.error !== undefined) return unreachable(name, answer.error);
-    if (answer?.checks)
-      return linesOfNode(name, answer.checks, where).map((line) =>
-        line.healthy && status.message !== 'ready' ? status : line,
-      );
+    if (answer?.checks) return linesOfNode(name, answer.checks, where);
     const [cause, ...remedy] = conditionMessage(node.status, HEALTH_CONDITION)?.split('\n') ?? [];
     if (!status.healthy || !cause) return [status];
     return validate(checksSchema, [failed(status.name, cause, where + remedy.join('\n'))]);

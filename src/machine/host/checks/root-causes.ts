@@ -11,7 +11,7 @@ const EFFECTS: readonly (readonly [cause: RegExp, consequences?: RegExp])[] = [
   [/^state:/],
   [
     /^disk: (only 0(\.0)? |.* read-only)/,
-    /ENOSPC|EROFS|no space left|read-only file system|^(etcd|writes):|^(server|agent): restarting|^runtime: no answer/i,
+    /^own node: .*DiskPressure|ENOSPC|EROFS|no space left|read-only file system|^(etcd|writes):|^(server|agent): restarting|^runtime: no answer/i,
   ],
   [/^files: etcd/, /^(cluster|etcd):|^server: (not running|restarting)/],
   [/^files:/, /^cluster:|^(node \S+: )?(agent: (not running|restarting)|(kubelet|runtime|sandbox):)/],
@@ -24,6 +24,7 @@ const EFFECTS: readonly (readonly [cause: RegExp, consequences?: RegExp])[] = [
   [/^agent: (not running|restarting|process)/, /^(kubelet|runtime|dns|own node):/],
   [/^kubelet:/, /^(dns|own node):|^runtime: no answer/],
   [/^runtime: (no answer|\w+ is false)/, /^sandbox:|^own node: not ready/],
+  [/^disk:/, /^own node: .*DiskPressure/],
   [/^forwarding:/, /^(between nodes|services|dns):/],
   [/^wireguard:/, /^between nodes:/],
   [/^node \S+: (stopped|partitioned|not ready|agent:|the server cannot)/, /^between nodes:/],

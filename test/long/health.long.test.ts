@@ -1,0 +1,77 @@
+// What `skiff status` tries, on a server and a joined node.
+
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { type DamageCluster, startCluster } from '../damage/cluster.ts';
+import { eventually } from '../support/eventually.ts';
+import { whyNoContainers, whyNoKubectl, whyNoProgram } from '../support/hosts/requirements.ts';
+import { unmet } from '../support/needs.ts';
+
+/** It refuses every request of a user, because nothing listens there. Without the two exceptions, nodes and logs would really fail. */
+const WEBHOOK = `---
+{apiVersion: admissionregistration.k8s.io/v1, kind: ValidatingWebhookConfiguration, metadata: {name: all},
+  webhooks: [{name: all.example.test, admissionReviewVersions: [v1], sideEffects: None, clientConfig: {url: "https://127.0.0.1:1"},
+    matchConditions: [{name: users, expression: "!(request.resource.resource in ['leases', 'subjectaccessreviews'])"}],
+    rules: [{apiGroups: ["*"], apiVersions: ["*"], operations: ["*"], resources: ["*/*"]}]}]}`;
+const TRACES = `ctr -a /run/skiff/containerd/containerd.sock -n k8s.io containers ls -q; ip -o link | cut -d: -f2; cat /proc/self/mountinfo
+  cd /var/lib/skiff; ls -A volumes agent/pod-logs agent/kubelet cni/state/leases/*; cat logs/ingress.log; find /sys/fs/cgroup/pids -type d`;
+
+describe.skipIf(unmet(whyNoContainers(), whyNoKubectl(), whyNoProgram('haproxy')))('the health checks', () => {
+  let cluster: DamageCluster;
+  const status = async () => (await cluster.server.attempt('skiff status')).stdout;
+  beforeAll(async () => {
+    cluster = await startCluster();
+  });
+  afterAll(() => cluster?.[Symbol.asyncDispose]());
+
+  test('pass offline behind a webhook that refuses everything, and leave nothing', async () => {
+    const { server } = cluster;
+    await server.sh('kubectl create -f -', WEBHOOK);
+    await eventually(() => server.refusal('kubectl create configmap refused --dry-run=server'));
+    const before = await server.sh(TRACES);
+    const said = await server
+      .sh('skiff status & skiff status; wait $!')
+      .finally(() => server.sh('kubectl delete -f -', WEBHOOK));
+    expect(said).toMatch(
+      /✓ node two +ready; its runtime.*✓ writes.*✓ sandbox.*✓ upstream dns +this machine is offline.*✓ ingress/s,
+    );
+    expect(await server.sh(TRACES)).toBe(before);
+  });
+
+  test("show another node's fault in status, explain and its metrics, until it ends", async () => {
+    const { server, agent } = cluster;
+    await agent.sh('chattr +i /var/lib/skiff/volumes');
+    expect(await status()).toMatch(/^✗ node two +volumes: cannot write .*EPERM/);
+    expect(await server.sh('kubectl get --raw /api/v1/nodes/two/proxy/metrics')).toContain(
+      'check_healthy{check="volumes"} 0',
+    );
+    const explained = async () => (await server.attempt('sleep 3; skiff explain -A')).stdout;
+    await expect.poll(explained, { timeout: 90_000 }).toContain('Node two fails the check volumes: cannot write');
+    expect(await agent.attempt('skiff up')).toMatchObject({
+      code: 1,
+      stdout: expect.stringContaining('is not healthy'),
+    });
+    await agent.sh('chattr -i /var/lib/skiff/volumes');
+    await expect.poll(explained, { timeout: 120_000 }).not.toContain('fails the check');
+  });
+
+  test('fail if a rule closes the ingress', async () => {
+    const { server } = cluster;
+    await server.sh(
+      `nft 'table inet closed { chain in { type filter hook input priority 0; tcp dport 80 reject; }; }'`,
+    );
+    expect(await status().finally(() => server.sh('nft delete table inet closed'))).toMatch(
+      /^✗ ingress .*ECONNREFUSED/,
+    );
+  });
+
+  test("fail if only the machine's own resolver answers", async () => {
+    const { server } = cluster;
+    const upstream = server.spawn('exec node $REPO/test/node-stress/outside-names.ts 127.0.0.53 10.96.0.10 >/dev/null');
+    await expect.poll(status, { timeout: 60_000 }).toMatch(/✓ upstream dns +pods get answers/);
+    await server.sh(
+      `kubectl create configmap -n kube-system skiff-dns --from-literal='upstreamNameservers=[192.168.1.1]'`,
+    );
+    await expect.poll(status, { timeout: 60_000 }).toMatch(/^✗ upstream dns .*but its pods do not/);
+    upstream.stdin.end();
+  });
+});
