@@ -17,7 +17,8 @@ const STREAMS = [
   ['get', '--raw', `${PODS}?watch=1`],
   ['logs', '-f', 'talker'],
   ['exec', '-i', 'talker', '--', 'sh', '-c', 'echo; sleep 5'],
-  ['attach', 'talker'],
+  // Without standard input, containerd before 1.7.29 leaks each attach (CVE-2025-64329).
+  ['attach', '-i', 'talker'],
   ['port-forward', 'client', ':8080'],
 ];
 
@@ -34,6 +35,9 @@ export async function startAgeing({ api: { send }, cluster }: TestNode, report: 
   await cluster.kubectl([
     'run',
     'talker',
+    '--stdin',
+    '--leave-stdin-open',
+    '--attach=false',
     `--image=${busyboxImageName}`,
     '--',
     'sh',

@@ -16,9 +16,10 @@ const upstream = createSocket('udp4', (query, from) => {
 }).bind(53, address);
 process.stdin.on('end', () => process.exit()).resume();
 
-const resolver = new Resolver({ timeout: 5000, tries: 3 });
-resolver.setServers([clusterDns]);
 for (let i = 0; ; i++) {
+  // A resolver that has had fast answers shortens its timeout to a fraction of a second.
+  const resolver = new Resolver({ timeout: 5000, tries: 3 });
+  resolver.setServers([clusterDns]);
   console.log(await resolver.resolve4(`name-${i}.example.test`).then(() => '', String));
   await sleep(1000);
 }

@@ -5,6 +5,7 @@ import type { ClusterPaths } from '../data-dir/paths.ts';
 import { checkLocalNode } from './checks/local-node.ts';
 import { rootCauses } from './checks/root-causes.ts';
 import { StartDeadline } from './start-deadline.ts';
+import { externalRuntimeSocket } from './teardown/external-runtime.ts';
 
 export const CHECKS_STEP = 'Pods, network and DNS';
 /** For Service rules, routes and DNS endpoints to appear after the node is Ready. */
@@ -33,7 +34,7 @@ export async function awaitChecks(run: () => Promise<CheckResult[]>, isAwaited =
  * which may be its cure.
  */
 export async function watchForRegression(paths: ClusterPaths): Promise<() => Promise<void>> {
-  const run = () => checkLocalNode(paths, false);
+  const run = () => checkLocalNode(paths, false, externalRuntimeSocket(paths));
   const working = new Set((await run()).flatMap((check) => (check.healthy && !check.warning ? check.name : [])));
   // This one appears only when it fails, in place of the probes.
   if (working.has('forwarding')) working.add('pod network');

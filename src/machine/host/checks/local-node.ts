@@ -4,7 +4,6 @@ import { skiffBuild } from '../../../lib/version.ts';
 import { commandFor } from '../../data-dir/invocation.ts';
 import type { ClusterPaths } from '../../data-dir/paths.ts';
 import { readLastStart } from '../../supervisor/launch-record.ts';
-import { externalRuntimeSocket } from '../teardown/external-runtime.ts';
 import { AgentSocket } from './agent-socket.ts';
 import { failed } from './checks.ts';
 import { checkNetwork } from './network-checks.ts';
@@ -21,7 +20,7 @@ const silentAgent = (paths: ClusterPaths, error: unknown): CheckResult =>
 export const checkWithoutAgent = async (
   paths: ClusterPaths,
   withOutside: boolean,
-  runtime = externalRuntimeSocket(paths),
+  runtime: string | undefined,
 ): Promise<CheckResult[]> =>
   (await Promise.all([checkRuntime(paths, runtime), checkNetwork(paths, { withOutside })])).flat();
 
@@ -29,7 +28,7 @@ export const checkWithoutAgent = async (
 export async function checkLocalNode(
   paths: ClusterPaths,
   withOutside: boolean,
-  runtime?: string,
+  runtime: string | undefined,
 ): Promise<CheckResult[]> {
   try {
     return await new AgentSocket(paths.stopSocket).runChecks(withOutside);

@@ -13,6 +13,7 @@ import { sampleOf } from '../checks/other-nodes.ts';
 import { checkWrites } from '../checks/store-check.ts';
 import { isAttached, isPartitioned } from '../nodes/network.ts';
 import { workersOf } from '../nodes/topology.ts';
+import { externalRuntimeSocket } from '../teardown/external-runtime.ts';
 import type { Step } from './step.ts';
 
 const STORE_TIMEOUT_MS = 30_000;
@@ -51,7 +52,9 @@ export const awaitHealth: Step = {
 function partsOf({ paths, components, settings }: Installation) {
   const workers = sampleOf(workersOf(paths, settings).filter((node) => isAttached(node) && !isPartitioned(node)));
   return [
-    ...(components.includes('agent') ? [{ where: '', run: () => checkLocalNode(paths, false) }] : []),
+    ...(components.includes('agent')
+      ? [{ where: '', run: () => checkLocalNode(paths, false, externalRuntimeSocket(paths)) }]
+      : []),
     ...(components.includes('server') ? [{ where: '', run: () => checkStore(paths) }] : []),
     ...workers.map((node) => ({ where: `on node ${node.name}, `, run: () => checkWorkerNode(node.paths) })),
   ];

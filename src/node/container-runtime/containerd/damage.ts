@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, s
 import { join } from 'node:path';
 import { unlessErrno } from '../../../lib/errors/errno.ts';
 import { boltDamage, readBucket } from '../../../lib/fs/bolt.ts';
-import { damagedImageOf } from '../images/layer-stamp.ts';
+import { damagedImageOf } from './layer-stamp.ts';
 
 // Damage to containerd's databases, which nothing can rebuild. `dataDir` is DATA_DIR/containerd.
 

@@ -2,8 +2,8 @@ import { dirname } from 'node:path';
 import { pauseImage } from '../../../kube/api/contracts/pause-image.ts';
 import type { Clock } from '../../../lib/async/clock.ts';
 import type { Logger } from '../../../lib/log.ts';
+import { verifyLayer } from '../../container-runtime/containerd/layer-stamp.ts';
 import type { CriClient } from '../../container-runtime/cri/client.ts';
-import { verifyLayer } from '../../container-runtime/images/layer-stamp.ts';
 import type { RuntimeContainer } from '../container/state.ts';
 
 /** The container's start goes first. */

@@ -68,9 +68,13 @@ export class DashboardProcess {
       const network = /^(Failed to load resource|WebSocket connection)/.test(message.text());
       if (message.type() === 'error' && !network) errors.push(message.text());
     });
+    const lost: string[] = [];
+    page.on('requestfailed', (request) => lost.push(`${request.url()}: ${request.failure()?.errorText}`));
     await page.goto(await this.loginUrl());
     this.#used++;
-    await page.waitForURL(/\/c\//);
+    await page.waitForURL(/\/c\//).catch(async (cause: unknown) => {
+      throw new Error(['cannot sign in', await page.innerText('body'), ...errors, ...lost].join('\n'), { cause });
+    });
     return { page, errors, home: page.url() };
   }
 
