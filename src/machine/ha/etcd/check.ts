@@ -3,7 +3,9 @@ import { messageOf } from '../../../lib/errors/message-of.ts';
 import { commandFor } from '../../data-dir/invocation.ts';
 import type { ClusterPaths } from '../../data-dir/paths.ts';
 import { MEMBER_REMOVAL_COST } from '../../data-dir/reset-cost.ts';
+import { isSuspended } from '../../supervisor/process.ts';
 import { readDataVersions } from './data.ts';
+import { etcdState } from './process.ts';
 import { installedEtcd } from './programs.ts';
 import { alarmsOf, describeTolerance, isHealthy, nameOf, spareVoters, votersOf } from './quorum.ts';
 import type { MemberRecord } from './record.ts';
@@ -62,6 +64,10 @@ async function checkVersion({ paths, member }: Session, { members }: Survey): Pr
 export async function checkEtcd(paths: ClusterPaths): Promise<CheckResult[]> {
   try {
     using session = openSession(paths);
+    const { pid } = etcdState(paths);
+    // It would pass for a lost quorum, whose remedy is drastic.
+    if (pid !== undefined && isSuspended(pid))
+      return [failed(`process ${pid} is suspended`, `Resume it: kill -CONT ${pid}`)];
     const found = await confirmedSurvey(session);
     return [...judge(paths, session.member.state, found), ...(await checkVersion(session, found))];
   } catch (error) {

@@ -2,6 +2,7 @@
 
 import { existsSync } from 'node:fs';
 import { EtcdAdmin } from '../../../control-plane/store/etcd/admin.ts';
+import { slowdown } from '../../../lib/async/patience.ts';
 import { pollClock } from '../../../lib/async/poll-clock.ts';
 import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
 import { commandFor } from '../../data-dir/invocation.ts';
@@ -106,7 +107,7 @@ export const awaitQuorum = (
 export async function confirmedSurvey(session: Session): Promise<Survey> {
   const first = await survey(session);
   if (first.via !== undefined && votersOf(first.members).every(isHealthy)) return first;
-  return (await awaitQuorum(session)) ?? first;
+  return (await awaitQuorum(session, QUORUM_WAIT_MS * slowdown())) ?? first;
 }
 
 export async function requireQuorum(session: Session): Promise<Survey & { readonly via: string }> {

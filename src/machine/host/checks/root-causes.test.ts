@@ -32,6 +32,7 @@ test.each([
   ['disk', [fails('etcd'), fails('control plane'), disk({ bavail: 0 })]],
   ['disk', [fails('logs', 'ENOSPC'), disk({ ffree: 0 })]],
   ['disk', [fails('writes'), disk({}, true)]],
+  ['control plane, etcd', [fails('etcd', 'member b does not answer'), fails('control plane')]],
   ['etcd, disk', [fails('etcd'), disk({ bavail: 1 })]],
   ['disk, agent', [stopped('agent'), disk({ bavail: 0 })]],
   ['state, server', [suspended('server'), fails('control plane'), fails('state')]],

@@ -18,7 +18,7 @@ const EFFECTS: readonly (readonly [cause: RegExp, consequences?: RegExp])[] = [
   [/^clock:/, /^(certificates|kubeconfig):|certificate (has expired|is not yet valid)/],
   [/^certificates:/, /certificate (has expired|is not yet valid)/],
   [/^server: (not running|restarting|process)/, /^(control plane|registry):/],
-  [/^etcd:/, /^(control plane|writes):/],
+  [/^etcd: (?!member )/, /^(control plane|writes):/],
   [/^control plane:/, /^services:|^node \S+: control plane:/],
   [/^agent: cannot restart/, /^pod network: cannot probe/],
   [/^agent: (not running|restarting|process)/, /^(kubelet|runtime|dns|own node):/],

@@ -1,5 +1,6 @@
 import fs, { readFileSync, statSync } from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
+import { Socket } from 'node:net';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { type FakeChild, replace } from '../../../../test/support/fake-host.ts';
@@ -17,6 +18,10 @@ function setUp() {
   const clock = new FakeClock();
   replace(fs.promises, 'chown', async (path: string, uid: number) => host.log.add(`chown ${path} ${uid}`));
   syncBuiltinESMExports();
+  const { connect } = Socket.prototype;
+  replace(Socket.prototype, 'connect', function (this: Socket, ...args: unknown[]) {
+    return Reflect.apply(connect, this, args).once('connect', () => this.emit('data', 'HTTP/1.0 200 OK'));
+  });
   const sleep = clock.sleep.bind(clock);
   replace(clock, 'sleep', (ms: number, signal?: AbortSignal) => (signal ? sleep(ms, signal) : pollClock.sleep(ms)));
   return {

@@ -1,7 +1,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { chmod, chown, writeFile } from 'node:fs/promises';
-import { connect, createServer } from 'node:net';
+import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import type { Running } from '../../../kube/component-base/component.ts';
@@ -13,6 +13,7 @@ import { isListening } from '../../../lib/net/listening.ts';
 import { findProgram } from '../../../lib/process/find-program.ts';
 import { unprotectChild } from '../../../lib/process/oom-score.ts';
 import { describeExit, Supervisor, type SupervisorOptions } from '../../../lib/process/supervisor.ts';
+import { probeRegistry } from './probe.ts';
 
 export interface RegistryOptions extends SupervisorOptions {
   /** Holds its configuration and images. */
@@ -89,15 +90,16 @@ export async function startRegistryProcess(options: RegistryOptions): Promise<Ru
     await clock.sleep(START_POLL_MS);
   }
   const find = () => (isAlive() ? child.pid : undefined);
-  supervisor = new Supervisor({ name: 'the registry', find, probe: () => probe(options), start: launch }, options);
+  supervisor = new Supervisor(
+    {
+      name: 'the registry',
+      find,
+      probe: () => probeRegistry(address, port, AbortSignal.timeout(PROBE_TIMEOUT_MS)),
+      start: launch,
+    },
+    options,
+  );
   return { stop };
-}
-
-/** The kernel accepts connections for a hung process too, so it takes an answer. */
-async function probe({ address: host, port }: RegistryOptions): Promise<void> {
-  const socket = connect({ host, port }).on('error', () => {});
-  socket.write('GET / HTTP/1.0\r\n\r\n');
-  await once(socket, 'data', { signal: AbortSignal.timeout(PROBE_TIMEOUT_MS) }).finally(() => socket.destroy());
 }
 
 /** Paths are relative to the working directory, because "nobody" may not enter the data directory. */

@@ -73,7 +73,7 @@ export class DashboardProcess {
     await page.goto(await this.loginUrl());
     this.#used++;
     await page.waitForURL(/\/c\//).catch(async (cause: unknown) => {
-      throw new Error(['cannot sign in', await page.innerText('body'), ...errors, ...lost].join('\n'), { cause });
+      throw new Error(['cannot sign in', await page.textContent('body'), ...errors, ...lost].join('\n'), { cause });
     });
     return { page, errors, home: page.url() };
   }
