@@ -21,7 +21,7 @@ const APPLICATION = `
       volumeMounts: [{name: data, mountPath: /data}]}]}}`;
 const [DATA, RUN] = ['/var/lib/skiff/containerd', '/run/skiff/containerd'];
 const CONTAINERD = `$(cat ${RUN}/containerd.pid)`;
-const HAPROXY = `$(ss -Hltnp 'sport = :80' | grep -oP 'pid=\\K\\d+')`;
+const HAPROXY = `$(ss -Hltnp 'sport = :80' | grep -oP 'pid=\\K\\d+' | sort -u)`;
 const pidIn = (file: string) => `$(cut -d' ' -f1 /run/skiff/${file})`;
 const [AGENT, SERVER] = [pidIn('agent.pid.command'), pidIn('server.pid.command')];
 const GENERATED = `/var/lib/skiff/{{admin,node}.kubeconfig,{cluster,skiff-agent}.json,pki/{ca,sa}.key,containerd/config.toml,cni/conf/10-skiff.conflist} /run/skiff/{owner.json,cgroup,{server,agent}.pid}`;
