@@ -4,7 +4,7 @@
 # 0, 2 (usage) or 78 (EX_CONFIG). The file RECORD gets its ProcessRecord, which identifies it if this shell is killed.
 # It is a shell script because two shells cost only one megabyte.
 record=$1; shift
-child= failures=0
+child='' failures=0
 read -r boot 2>/dev/null </proc/sys/kernel/random/boot_id
 # shellcheck disable=SC2086 # splits the fields
 note() { read -r stat <"/proc/$1/stat" && set -- "$1" ${stat##*)} && echo "$1 ${21} $boot" >"$record"; }

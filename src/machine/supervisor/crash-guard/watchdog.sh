@@ -43,9 +43,9 @@ while sample; do
   if [ "$state" = T ] && [ "$stopped_limit" != 0 ]; then stopped=$((stopped + 1)); else stopped=0; fi
   if [ $stopped -gt "$stopped_limit" ]; then
     end "$running" 'which a signal had stopped'
-  elif [ $((cpu - since)) -ge "$limit" ] || [ $blocked -ge "$blocked_limit" ]; then
+  elif [ $((cpu - since)) -ge "$limit" ] || [ "$blocked" -ge "$blocked_limit" ]; then
     end "$hung" 'whose event loop was blocked'
-  elif [ $((cpu - since)) -ge "$stall_limit" ] || [ $blocked -ge 2 ]; then
+  elif [ $((cpu - since)) -ge "$stall_limit" ] || [ "$blocked" -ge 2 ]; then
     mark "$stalled"
   fi
   sleep 1 >&2 || exit
