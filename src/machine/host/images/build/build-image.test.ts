@@ -251,3 +251,20 @@ test("the user's Podman is missing, fails or has a version", async () => {
   host.install('podman', () => '1.40.0');
   expect(await podmanBuildahVersion()).toBe('1.40.0');
 });
+
+test("buildah and the user's Podman get the platform ARGs, the latter those of its engine", async () => {
+  const { host, build, images, request } = setUp();
+  const program = (args: readonly string[]) => {
+    const file = /--file=(\S+)/.exec(args.join(' '))?.[1];
+    if (!file) return 's390x\n';
+    host.log.add(readFileSync(file, 'utf8'));
+    return Promise.reject(new Error(''));
+  };
+  for (const name of ['unshare', 'podman']) host.install(name, program);
+  writeFiles(host.dir, ['app/Dockerfile'], 'FROM a:$TARGETARCH');
+  expect(await build({ platform: 'linux/arm64' })).toContain('ARG TARGETARCH=arm64\nFROM');
+  const plan = { builder: podmanBuilder('1.28.2', [], () => true), loadedBases: new Map(), credentials: new Map() };
+  expect(await host.log.of(buildWith(images, 'app', request, async () => plan))).toContain(
+    'ARG TARGETARCH=s390x\nFROM',
+  );
+});

@@ -12,6 +12,7 @@ import { withCacheLimit } from './cache-limit.ts';
 import { dockerBuilder, dockerProblem } from './docker.ts';
 import type { Feature } from './dockerfile.ts';
 import { type Builder, type BuilderName, type BuildPlan, type BuildRequest, builderNames } from './job.ts';
+import { platformArgs } from './platform-args.ts';
 import { BuilderFailedError } from './process.ts';
 import { scratchDirectory } from './scratch.ts';
 import { selectBuilder, titleOf } from './select.ts';
@@ -111,7 +112,7 @@ export async function readDockerfile(request: BuildRequest): Promise<Dockerfile>
   const path = localDockerfile(request);
   const text = dockerfileInline ?? (path ? readTextFile(path, 'Dockerfile') : '');
   const names = [
-    ...baseImages(text, args).filter((base) => !contexts.has(base)),
+    ...baseImages(text, args, platformArgs(request)).filter((base) => !contexts.has(base)),
     ...[...contexts.values()].flatMap((value) =>
       value.startsWith(IMAGE_CONTEXT) ? value.slice(IMAGE_CONTEXT.length) : [],
     ),

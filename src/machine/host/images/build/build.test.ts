@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
 import { pullFlag, trimmedPatterns, withoutMissingAuthFiles } from './buildah.ts';
-import { baseImages, featuresOf, withoutLinkFlags } from './dockerfile.ts';
+import { baseImages, featuresOf, withDeclaredArgs, withoutLinkFlags, withStageNames } from './dockerfile.ts';
 import type { BuilderName } from './job.ts';
+import { platformArgs } from './platform-args.ts';
 import { passBuildArgs } from './process.ts';
 import { selectBuilder } from './select.ts';
 
@@ -50,6 +51,41 @@ test.each([
   ['# escape=`\nFROM `\n  a', ['a']],
 ])('the base images of %j are %j', (dockerfile, names) => {
   expect(baseImages(dockerfile, new Map())).toEqual(names);
+});
+
+const emulated = platformArgs({ platform: 'linux/arm64' }, 'amd64');
+
+test.each([
+  ['FROM a AS b-linux\nFROM b-$TARGETOS', ['a']],
+  ['ARG TARGETARCH\nARG B=$BUILDPLATFORM\nFROM $B:$TARGETARCH', ['linux/amd64:arm64']],
+  ['ARG TARGETARCH=own\nFROM a:$TARGETARCH-$BUILDOS', ['a:own-given']],
+  [`FROM a\${TARGETARCH:+-\${TARGETARCH}}\${TARGETVARIANT:+-$TARGETVARIANT}`, ['a-arm64']],
+])('with the platform ARGs, the base images of %j are %j', (dockerfile, names) => {
+  expect(baseImages(dockerfile, new Map([['BUILDOS', 'given']]), emulated)).toEqual(names);
+});
+
+test('declares the platform ARGs that choose a base image, after the parser directives', () => {
+  const body = `ARG A=\${BUILDARCH}\r\nFROM \`\r\n $A-$TARGETARCH$TARGETVARIANT`;
+  expect(withDeclaredArgs(`# escape=\`\r\n${body}`, emulated)).toBe(
+    `# escape=\`\r\nARG BUILDARCH=amd64\nARG TARGETARCH=arm64\nARG TARGETVARIANT=\n${body}`,
+  );
+  const other = 'FROM --platform=$BUILDPLATFORM a$TARGETOS_2\nARG TARGETOS\nRUN echo $TARGETOS';
+  expect(withDeclaredArgs(other, emulated)).toBe(other);
+});
+
+test.each([
+  ['', 'b-$TARGETOS', 'b-linux'],
+  ['ARG B=b-$TARGETOS', '$B', 'b-linux'],
+  ['ARG GIVEN=other', 'b-$GIVEN', 'b-linux'],
+  ['ARG E=', `b-\${E:-linux}`, 'b-linux'],
+  ['ARG E=', `b-\${E-linux}`, undefined],
+  ['', 'b-$GIVEN', undefined],
+  ['', 'b-$LOCAL', undefined],
+  ['', `b-\${TARGETOS%x}`, undefined],
+  ['', 'c-$TARGETOS', undefined],
+])('after %j, FROM %s names the stage %s', (head, word, stage) => {
+  const file = (base: string) => `${head}\r\nFROM a AS b-linux\nARG LOCAL=linux\nFROM --platform=p ${base} AS c-linux`;
+  expect(withStageNames(file(word), new Map([['GIVEN', 'linux']]), emulated)).toBe(file(stage ?? word));
 });
 
 test('selects pull flags by buildah version', () => {

@@ -14,6 +14,7 @@ import { findInstallation, valuesOf } from '../../../supervisor/installation.ts'
 import { authsOf } from '../docker-credentials.ts';
 import type { Feature } from './dockerfile.ts';
 import type { Builder, BuildJob } from './job.ts';
+import { platformArgs } from './platform-args.ts';
 import { commonFlags, pairFlags, passBuildArgs, pullRemoteBases, runBuilder } from './process.ts';
 import { buildProxy } from './proxy.ts';
 import { registriesConf } from './registries.ts';
@@ -101,10 +102,18 @@ export function ignoreFlags({ dockerfile, request: { context }, scratch }: Build
   return [`--ignorefile=${join(scratch, 'ignore')}`];
 }
 
-async function fileFlags({ dockerfile, text, scratch }: BuildJob, dropsLink: boolean): Promise<string[]> {
+/** Names a copy of the Dockerfile if buildah needs it changed. `architecture` is the builder's, if that may be remote. */
+export async function fileFlags(
+  { dockerfile, text, scratch, request }: BuildJob,
+  { dropsLink, architecture }: { readonly dropsLink?: boolean; readonly architecture?: string },
+): Promise<string[]> {
   if (!dockerfile) return [];
-  const file = dropsLink ? join(scratch, 'Dockerfile') : dockerfile;
-  if (dropsLink) writeFileSync(file, (await import('./dockerfile.ts')).withoutLinkFlags(text));
+  const { withDeclaredArgs, withoutLinkFlags, withStageNames } = await import('./dockerfile.ts');
+  const automatic = platformArgs(request, architecture);
+  const named = withStageNames(dropsLink ? withoutLinkFlags(text) : text, request.args, automatic);
+  const adapted = withDeclaredArgs(named, automatic);
+  const file = adapted === text ? dockerfile : join(scratch, 'Dockerfile');
+  if (adapted !== text) writeFileSync(file, adapted);
   return [`--file=${file}`];
 }
 
@@ -171,7 +180,7 @@ export const buildahBuilder =
         `--network=${request.network ?? 'host'}`,
         `--iidfile=${idFile}`,
         `--tag=${tag}`,
-        ...(await fileFlags(job, needs('drop'))),
+        ...(await fileFlags(job, { dropsLink: needs('drop') })),
         ...ignoreFlags(job),
         ...(request.noCache || needs('no-cache') ? ['--no-cache'] : []),
         pullFlag(version, request.pull === true && loadedBases.size === 0),

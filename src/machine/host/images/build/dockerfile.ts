@@ -1,4 +1,4 @@
-// Reads hints from a Dockerfile. The builder parses it again, so a wrong hint must never change the image.
+// Reads hints from a Dockerfile, and adapts it for buildah. The builder parses it again, so a wrong hint must never change the image.
 import {
   type Dockerfile,
   DockerfileParser,
@@ -14,31 +14,47 @@ const allFlags = (instruction: Instruction): Flag[] =>
 
 const optionOf = (flag: Flag, name: string) => flag.getOption(name)?.getValue()?.replace(/["']/g, '');
 
+type Args = BuildRequest['args'];
+
+const REFERENCE = /\$(?:(\w+)|\{(\w+)(?:(:?)([-+])((?:[^${}]|\$\w|\$\{\w+\})*))?\})|["']/g;
+
+/** The library's own expansion knows no build arguments. Other forms, such as ${A#b}, stay as they are. */
+const expand = (word: string, values: Args): string =>
+  word
+    .replace(REFERENCE, (_, bare, braced, colon, sign, other = '') => {
+      const value = values.get(bare ?? braced);
+      const isSet = value !== undefined && !(colon && value === '');
+      if (sign === '+') return isSet ? expand(other, values) : '';
+      return isSet ? value : expand(other, values);
+    })
+    .slice(0, MAX_NAME_LENGTH);
+
+/** The ARGs that FROM can use. */
+function globalArgs(dockerfile: Dockerfile, args: Args, automatic: Args): Args {
+  const values = new Map([...automatic].map(([name, value]) => [name, args.get(name) ?? value]));
+  for (const property of dockerfile.getInitialARGs().flatMap((arg) => arg.getProperties())) {
+    const [name, initial] = [property.getName(), property.getValue()];
+    const value = args.get(name) ?? (initial && expand(initial, values));
+    if (value !== null) values.set(name, value);
+  }
+  return values;
+}
+
 /** The names of the base images, with the ARG values that are known before the build. */
-export function baseImages(text: string, args: BuildRequest['args']): string[] {
+export function baseImages(text: string, args: Args, automatic: Args = new Map()): string[] {
   const dockerfile = DockerfileParser.parse(text);
-  const defaults = new Map<string, string>();
-  // The library's own expansion knows no build arguments.
-  const expand = (word: string) =>
-    word
-      .replace(
-        /\$(?:(\w+)|\{(\w+)(?::?-([^${}]*))?\})|["']/g,
-        (_, bare, braced, fallback) => (args.get(bare ?? braced) ?? defaults.get(bare ?? braced)) || (fallback ?? ''),
-      )
-      .slice(0, MAX_NAME_LENGTH);
-  const global = new Set(dockerfile.getInitialARGs());
-  for (const arg of dockerfile.getARGs())
-    for (const property of arg.getProperties()) {
-      const [name, value] = [property.getName(), property.getValue()];
-      if (value !== null && (global.has(arg) || !defaults.has(name))) defaults.set(name, expand(value));
-    }
+  const values = new Map([...args, ...globalArgs(dockerfile, args, automatic)]);
+  for (const property of dockerfile.getARGs().flatMap((arg) => arg.getProperties())) {
+    const [name, value] = [property.getName(), property.getValue()];
+    if (value !== null && !values.has(name)) values.set(name, expand(value, values));
+  }
   const [stages, images] = [new Set(['scratch']), new Set<string>()];
   for (const instruction of withTriggers(dockerfile)) {
     const isFrom = instruction instanceof From;
     const words = isFrom
       ? [instruction.getArguments()[0]?.getValue()]
       : allFlags(instruction).map((flag) => (flag.getName() === 'from' ? flag.getValue() : optionOf(flag, 'from')));
-    for (const name of words.map((word) => expand(word ?? '')))
+    for (const name of words.map((word) => expand(word ?? '', values)))
       if (!stages.has(name.toLowerCase()) && !/^\d*$/.test(name)) images.add(name);
     if (isFrom) stages.add(instruction.getBuildStage()?.toLowerCase() ?? '');
   }
@@ -94,9 +110,11 @@ export function featuresOf(text: string, { contexts }: Pick<BuildRequest, 'conte
   return features.flatMap(([isUsed, feature]) => (isUsed ? feature : []));
 }
 
+const linesOf = (text: string) => text.split(/(?<=\n|\r(?!\n))/);
+
 /** --link changes how a layer is cached. The body of a heredoc stays as it is. */
 export function withoutLinkFlags(text: string): string {
-  const lines = text.split(/(?<=\n|\r(?!\n))/);
+  const lines = linesOf(text);
   // The parser does not know "3<<EOF". The space keeps the positions.
   const dockerfile = DockerfileParser.parse(text.replace(/(?<=\s)\d(?=<<)/g, ' '));
   for (const { start, end } of linkFlags(dockerfile)
@@ -105,6 +123,39 @@ export function withoutLinkFlags(text: string): string {
     const line = lines[start.line] ?? '';
     if (start.line === end.line)
       lines[start.line] = line.slice(0, start.character).trimEnd() + line.slice(end.character);
+  }
+  return lines.join('');
+}
+
+/** Declares those of `automatic` that a base image's name or a global ARG uses. buildah 1.28 takes them for empty. */
+export function withDeclaredArgs(text: string, automatic: Args): string {
+  const dockerfile = DockerfileParser.parse(text);
+  const words = [
+    ...dockerfile.getFROMs().map((from) => from.getArguments()[0]?.getValue()),
+    ...dockerfile.getInitialARGs().map((arg) => arg.getArgumentsContent()),
+  ];
+  const used = new Set(words.join(' ').match(/(?<=\$\{?)\w+/g));
+  const declarations = [...automatic].flatMap(([name, value]) => (used.has(name) ? `ARG ${name}=${value}\n` : []));
+  // Parser directives must stay first.
+  const first = dockerfile.getInstructions()[0]?.getRange().start.line ?? 0;
+  return linesOf(text)
+    .toSpliced(first, 0, ...declarations)
+    .join('');
+}
+
+/** Spells out the stage of "FROM $ARG". buildah 1.28 skips that stage as unused, and then pulls an image of its name. */
+export function withStageNames(text: string, args: Args, automatic: Args): string {
+  const dockerfile = DockerfileParser.parse(text);
+  const values = globalArgs(dockerfile, args, automatic);
+  const [lines, stages] = [linesOf(text), new Set<string | null>()];
+  for (const from of dockerfile.getFROMs()) {
+    const [word] = from.getArguments();
+    if (!word) continue;
+    const [name, { start, end }] = [expand(word.getValue(), values), word.getRange()];
+    const line = lines[start.line] ?? '';
+    if (stages.has(name) && start.line === end.line)
+      lines[start.line] = line.slice(0, start.character) + name + line.slice(end.character);
+    stages.add(from.getBuildStage());
   }
   return lines.join('');
 }

@@ -5,7 +5,7 @@ import { proxyEnv } from '../../../../lib/net/proxy/current.ts';
 import { isOlderThan, minimumVersions } from '../../../../lib/process/program-versions.ts';
 import { runProgram } from '../../../../lib/process/run.ts';
 import { authsOf } from '../docker-credentials.ts';
-import { askVersion, type BuildahVersion, ignoreFlags, PODMAN_INFO, pullFlag } from './buildah.ts';
+import { askVersion, type BuildahVersion, fileFlags, ignoreFlags, PODMAN_INFO, pullFlag } from './buildah.ts';
 import { temporaryTag } from './docker.ts';
 import type { Feature } from './dockerfile.ts';
 import type { Builder } from './job.ts';
@@ -22,11 +22,19 @@ export function podmanProblem(version: string, features: readonly Feature[]): st
   return lacking && `${title} is too old for ${lacking.name}`;
 }
 
+/** The engine's, which may differ from that of this process. Asking takes time, and few Dockerfiles need it. */
+async function architectureFor(text: string): Promise<string | undefined> {
+  if (!/(BUILD|TARGET)(ARCH|PLATFORM)/.test(text)) return undefined;
+  const { code, stdout, stderr } = await runProgram('podman', ['info', '--format={{.Host.Arch}}']);
+  if (code !== 0) throw new Error(`"podman info" failed: ${stderr.trim()}`);
+  return stdout.trim();
+}
+
 /** It cannot use the nodes' images. `limitFlags` are those that the engine's containers need. */
 export const podmanBuilder =
   (version: string, limitFlags: readonly string[], hasImage: (name: string) => boolean): Builder =>
   async (job, use) => {
-    const { request, dockerfile, scratch, credentials } = job;
+    const { request, scratch, credentials } = job;
     const [result, idFile, authFile] = [temporaryTag(), join(scratch, 'id'), join(scratch, 'auth.json')];
     const proxy = buildProxy(request.network === 'host');
     const env = { ...process.env, ...proxyEnv(), ...proxy.env, ...passBuildArgs(request.args).env };
@@ -45,7 +53,7 @@ export const podmanBuilder =
         '--format=docker',
         `--tag=${result}`,
         `--iidfile=${idFile}`,
-        ...(dockerfile ? [`--file=${dockerfile}`] : []),
+        ...(await fileFlags(job, { architecture: await architectureFor(job.text) })),
         ...ignoreFlags(job),
         ...(request.network ? [`--network=${request.network}`] : []),
         ...(request.noCache ? ['--no-cache'] : []),
