@@ -1,8 +1,10 @@
 import type { Option } from 'commander';
 import { UsageError } from '../../../kube/component-base/cli/usage-error.ts';
 import { hasSeveralDocuments, parseYamlText } from '../../../kube/schema/yaml/file.ts';
+import { parseYamlAsText } from '../../../kube/schema/yaml/parse.ts';
 import { readOnce } from '../../../lib/fs/text-file.ts';
 import { shellQuote, skiffCommand } from '../../../machine/data-dir/invocation.ts';
+import { settingOf, withWrittenText } from './written-text.ts';
 
 /** Values by flag name, as they would be typed on the command line. */
 export type FlagValues = ReadonlyMap<string, readonly string[]>;
@@ -10,9 +12,9 @@ export type FlagValues = ReadonlyMap<string, readonly string[]>;
 const isMapping = (value: unknown): value is Readonly<Record<string, unknown>> =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
 
-/** Hidden flags are for Skiff's own use. A file is used again, and --from works only once. */
+/** Hidden flags are for Skiff's own use, except earlier spellings. A file is used again, and --from works only once. */
 export const fileOptions = (options: readonly Option[]): Option[] =>
-  options.filter(({ hidden, long }) => !hidden && long !== '--from');
+  options.filter((option) => (!option.hidden || settingOf(option)?.isUnlisted) && option.long !== '--from');
 
 /** Several groups of flags ask for it, and it may be a pipe. */
 export const configText = (file: string): string => readOnce(file, '--config');
@@ -29,6 +31,7 @@ export function readFlagFile(file: string, all: readonly Option[]): FlagValues {
     );
   if (hasSeveralDocuments(text)) throw refusal('it has more than one YAML document: remove the "---" between them');
   if (!isMapping(document)) throw refusal('expected a mapping of flag names to values, such as "node-name: dev"');
+  const written = parseYamlAsText(text);
   const values = new Map<string, string[]>();
   for (const [key, value] of Object.entries(document)) {
     // It tells editors where the JSON Schema is.
@@ -49,13 +52,11 @@ export function readFlagFile(file: string, all: readonly Option[]): FlagValues {
         );
       return String(item);
     };
-    // YAML 1.1 reads no, on and y as booleans, and 010 as 8.
-    if (
-      (typeof value === 'boolean' && !option.optional) ||
-      (typeof value === 'number' && /<(name|cluster|dir|file)>/.test(option.flags))
-    )
-      throw refusal(`${key} was read as a ${typeof value}: put its value in quotes`);
-    values.set(option.name(), option.parseArg ? repeatedValues(option, value, scalar) : [scalar(value)]);
+    // "backup-dir: off" is more likely meant as a switch than as a name.
+    if (typeof value === 'boolean' && !option.optional)
+      throw refusal(`${key} was read as a boolean: put its value in quotes`);
+    const meant = withWrittenText(option, value, isMapping(written) ? written[key] : value);
+    values.set(option.name(), option.parseArg ? repeatedValues(option, meant, scalar) : [scalar(meant)]);
   }
   return values;
 }

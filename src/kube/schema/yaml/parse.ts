@@ -1,16 +1,21 @@
 import { errorAt } from './error.ts';
-import { readEvents } from './events.ts';
+import { type EventStream, readEvents } from './events.ts';
 import { type ParsedYaml, ValueBuilder } from './values.ts';
 
 export { YamlError } from './error.ts';
 export type { ParsedYaml } from './values.ts';
 
 /** The first document of a YAML text as the JSON value that Kubernetes makes of it; null if empty. Throws YamlError. */
-export function parseYaml(text: string): ParsedYaml {
+export const parseYaml = (text: string): ParsedYaml => new ValueBuilder(eventsOf(text)).build();
+
+/** The same value with each untagged scalar as it is written: "1.40" and "no" instead of 1.4 and false. */
+export const parseYamlAsText = (text: string): unknown => new ValueBuilder(eventsOf(text), String).build().value;
+
+function eventsOf(text: string): EventStream {
   const document = firstDocument(text.replace(/^\ufeff+/, '').replace(/\r\n?|\u0085/g, '\n'));
   const control = document.search(/[^\P{Cc}\t\n]|[\ufffe\uffff]/u);
   if (control >= 0) throw errorAt(document, control, 'control characters are not allowed');
-  return new ValueBuilder(readEvents(document)).build();
+  return readEvents(document);
 }
 
 /** Kubernetes does not parse later documents, so their errors do not count. */

@@ -36,6 +36,7 @@ function maxAliasedNodes(total: number): number {
 /** Builds a JSON value in one pass over a document's events. An alias becomes a copy of its anchor's value. */
 export class ValueBuilder {
   readonly #stream: EventStream;
+  readonly #resolvePlain: typeof resolvePlain;
   /** The value is undefined until the anchored node is complete. */
   readonly #anchors = new Map<string, { value?: Value }>();
   readonly #tagPrefixes = new Map([['!!', STANDARD_TAGS]]);
@@ -46,7 +47,8 @@ export class ValueBuilder {
   /** Where the latest node starts. */
   #offset = 0;
 
-  constructor(stream: EventStream) {
+  constructor(stream: EventStream, resolve = resolvePlain) {
+    this.#resolvePlain = resolve;
     this.#stream = stream;
   }
 
@@ -89,7 +91,7 @@ export class ValueBuilder {
 
   #scalar(event: ScalarEvent): Scalar {
     const text = ownText(scalarText(this.#stream.source, event));
-    if (event.tagStart < 0) return event.style === SCALAR_STYLE.PLAIN ? resolvePlain(text) : text;
+    if (event.tagStart < 0) return event.style === SCALAR_STYLE.PLAIN ? this.#resolvePlain(text) : text;
     const type = this.#tagType(event);
     const value = resolveTagged(type, text);
     return value === undefined ? this.#fail(`the value is not a valid !!${type}`) : value;
