@@ -1,4 +1,4 @@
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import { copyFileSync, mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -16,11 +16,16 @@ const busyServer = `
     },
   };`;
 
-test('the code cache of a server that is busy from its start is reused', () => {
+function installWith(pack: Buffer): string {
   const dir = mkdtempSync(join(tmpdir(), 'skiff-launcher-'));
   onTestFinished(() => rmSync(dir, { recursive: true }));
   copyFileSync(join(import.meta.dirname, '../../dist/skiff.mjs'), join(dir, 'skiff.mjs'));
-  writeFileSync(join(dir, 'skiff.pack'), encodePack(new Map([['./main-program.js', wrapChunk(busyServer)]])));
+  writeFileSync(join(dir, 'skiff.pack'), pack);
+  return dir;
+}
+
+test('the code cache of a server that is busy from its start is reused', () => {
+  const dir = installWith(encodePack(new Map([['./main-program.js', wrapChunk(busyServer)]])));
   const caches = join(dir, `skiff-code-${process.getuid?.()}`);
   const cacheAfterRun = () => {
     execFileSync(process.execPath, [join(dir, 'skiff.mjs'), 'server'], { env: { TMPDIR: dir } });
@@ -29,4 +34,21 @@ test('the code cache of a server that is busy from its start is reused', () => {
   const first = cacheAfterRun();
   expect(first).toHaveLength(1);
   expect(cacheAfterRun()).toEqual(first);
+});
+
+test.each([
+  ['header', 5],
+  ['last chunk', -5],
+])('a pack that ends within its %s is reported in one line', (_, end) => {
+  const chunks = new Map([
+    ['./main-program.js', wrapChunk('exports.run = async () => require("./later.js");')],
+    ['./later.js', wrapChunk('')],
+  ]);
+  const dir = installWith(encodePack(chunks).subarray(0, end));
+  expect(
+    spawnSync(process.execPath, [join(dir, 'skiff.mjs')], { env: { TMPDIR: dir }, encoding: 'utf8' }),
+  ).toMatchObject({
+    status: 1,
+    stderr: expect.stringMatching(/^skiff: .*skiff\.pack is damaged.* install it again\.\n$/),
+  });
 });

@@ -54,9 +54,20 @@ test.each<[string, (file: string) => void]>([
 
 test.each<[string, (file: string) => void]>([
   ['overwritten in place', (file) => writeFileSync(file, packOf(version(2)))],
+  ['partly zeroed', (file) => writeFileSync(file, readFileSync(file, 'utf8').replace('version', '\0'.repeat(7)))],
   ['cut short', (file) => truncateSync(file, 60)],
 ])('nothing is run from a pack that is %s', (_, change) => {
   const { load, file } = running(version(1));
   change(file);
   expect(() => load('./a.js')).toThrow(`${file} is damaged or was overwritten in place`);
+});
+
+test.each<[string, (file: string) => void]>([
+  ['is missing', (file) => rmSync(file)],
+  ['has a wrong header', (file) => writeFileSync(file, 'f'.repeat(99))],
+  ['has a damaged index', (file) => writeFileSync(file, readFileSync(file, 'utf8').replace('{', '\0'))],
+])('the error for a pack that %s has the remedy', (_, change) => {
+  const { file } = running(version(1));
+  change(file);
+  expect(() => openPack(file)).toThrow(/skiff\.pack.* install it again\.$/);
 });

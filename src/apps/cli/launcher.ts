@@ -1,6 +1,7 @@
 #!/usr/bin/env node
 // The built command: runs the chunks of the pack beside it, with the code cache of an earlier run.
 import { basename, join } from 'node:path';
+import { messageOf } from '../../lib/errors/message-of.ts';
 import { codeCacheDirectory } from '../../lib/fs/code-cache-files.ts';
 import { beforeTuning } from '../../lib/memory/heap-tuner.ts';
 import { packageRequire } from '../../lib/package-require.ts';
@@ -20,17 +21,23 @@ const asksForHelp = words.includes('--help') || words.includes('-h') || words[0]
 const command = words[words[0] === 'envtest' ? 1 : 0] ?? '';
 const use = OWN_CACHE.includes(command) && !asksForHelp ? command : 'command';
 
-const pack = openPack(join(import.meta.dirname, 'skiff.pack'));
-const cache = openCodeCache(codeCacheDirectory(), use, pack.checksum);
-const load = chunkLoader(pack, cache, packageRequire(import.meta.url));
-let isStarted = false;
-// V8 would reject a cache that was taken with other flags.
-beforeTuning(() => isStarted && cache.save());
-const program: typeof import('./main-program.ts') = load('./main-program.js');
 // No top-level await: an old Node must be able to parse this file to reach the version check.
-void program.run(process.argv).then(scheduleSave);
+launch().catch((error: unknown) => {
+  // The code that reports a command's errors is in the pack.
+  console.error(`skiff: ${messageOf(error)}`);
+  if (process.env.SKIFF_DEBUG) console.error(error);
+  process.exit(1);
+});
 
-function scheduleSave(): void {
+async function launch(): Promise<void> {
+  const pack = openPack(join(import.meta.dirname, 'skiff.pack'));
+  const cache = openCodeCache(codeCacheDirectory(), use, pack.checksum);
+  const load = chunkLoader(pack, cache, packageRequire(import.meta.url));
+  let isStarted = false;
+  // V8 would reject a cache that was taken with other flags.
+  beforeTuning(() => isStarted && cache.save());
+  const program: typeof import('./main-program.ts') = load('./main-program.js');
+  await program.run(process.argv);
   // A plan reports its verdict with the codes above 2.
   if (process.exitCode && !(use === 'plan' && Number(process.exitCode) > 2)) return;
   isStarted = true;

@@ -1,8 +1,9 @@
 // A pack is one file with named entries, which are read one at a time. Its first line has a checksum, the length of
 // the index and the index. The entries follow unchanged.
 
-import { openSync, readSync } from 'node:fs';
+import { fstatSync, openSync, readSync } from 'node:fs';
 import { crc32 } from 'node:zlib';
+import { messageOf } from '../../lib/errors/message-of.ts';
 import { jsonParse } from '../../lib/json-parse.ts';
 
 const FIELD_BYTES = 8;
@@ -32,12 +33,26 @@ export function encodePack(entries: ReadonlyMap<string, Buffer>): Buffer {
   return Buffer.concat([Buffer.from(header.join('')), index, ...entries.values()]);
 }
 
+export const damagedPack = (file: string, cause?: unknown): Error =>
+  new Error(`${file} is damaged or was overwritten in place. Start Skiff again; if that fails, install it again.`, {
+    cause,
+  });
+
+function open(file: string): number {
+  try {
+    return openSync(file, 'r');
+  } catch (error) {
+    throw new Error(`${messageOf(error)}. Start Skiff again; if that fails, install it again.`);
+  }
+}
+
 /** The file stays open for the life of the process, which so keeps its version when the file is replaced or deleted. */
 export function openPack(file: string): Pack {
-  const descriptor = openSync(file, 'r');
-  const damaged = () =>
-    new Error(`${file} is damaged or was overwritten in place. Start Skiff again; if that fails, install it again.`);
+  const descriptor = open(file);
+  const { size } = fstatSync(descriptor);
+  const damaged = () => damagedPack(file);
   const readAt = (position: number, length: number): Buffer => {
+    if (position + length > size) throw damaged();
     const bytes = Buffer.allocUnsafe(length);
     if (readSync(descriptor, bytes, 0, length, position) < length) throw damaged();
     return bytes;
@@ -46,7 +61,12 @@ export function openPack(file: string): Pack {
   const header = readHeader();
   if (!/^[0-9a-f]+$/.test(header)) throw damaged();
   const indexBytes = Number.parseInt(header.slice(FIELD_BYTES), 16);
-  const places: Record<string, Place> = jsonParse(readAt(HEADER_BYTES, indexBytes).toString());
+  let places: Record<string, Place>;
+  try {
+    places = jsonParse(readAt(HEADER_BYTES, indexBytes).toString());
+  } catch (error) {
+    throw damagedPack(file, error);
+  }
   return {
     file,
     checksum: header.slice(0, FIELD_BYTES),
