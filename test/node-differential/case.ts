@@ -52,7 +52,7 @@ export interface Snapshot {
 export interface Observation {
   /** One after the pod's creation, and one after each step. */
   readonly snapshots: readonly Snapshot[];
-  /** Those of all steps. Both kubelets write events late on a busy machine, so they are read when all pods are gone. */
+  /** Those of all steps, oldest first. Both kubelets write events late on a busy machine, so they are read when all pods are gone. */
   readonly events: readonly Pick<Event, 'type' | 'reason' | 'message' | 'count' | 'involvedObject'>[];
   /** Those of all steps; see `setbacksOf`. Absent if there were none. */
   readonly setbacks?: readonly string[] | undefined;

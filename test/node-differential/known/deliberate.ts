@@ -16,7 +16,7 @@ import {
 } from './rules.ts';
 
 const START_ERROR = /^event Warning Failed |\.waiting\.message$/;
-const HOOK_FAILURE =
+export const HOOK_FAILURE =
   /: (its command (exited with \d+|could not be run)|its request got no response|it did not end in time|tcpSocket lifecycle hooks are not supported; .*)$/;
 
 /** The request that Skiff sends in place of one of the peer's. */

@@ -21,6 +21,11 @@ const IN = 'inside a#0';
 const FAILED = 'event Warning Failed a: Error:';
 const UNHEALTHY = 'event Warning Unhealthy a: Readiness probe failed:';
 const PROBED = { ports: [{ name: 'web', containerPort: 80 }], readinessProbe: { httpGet: { port: 'web' } } };
+const UNAVAILABLE = `${UNHEALTHY} HTTP probe failed with statuscode: 503`;
+const SPAM = ' event Warning Unhealthy a: Startup probe failed: x';
+const NOT_KILLED = '-event Normal Killing a: x';
+const normalEvents = (length: number) => Array.from({ length }, (_, i) => ` event Normal X a: ${i}`);
+const failsWith = (status: number) => ({ readinessProbe: { httpGet: { port: 80, path: `/${status}` } } });
 const NO_SANDBOX = 'event Warning FailedCreatePodSandBox pod: Failed to create pod sandbox:';
 const REJECTED = 'Pod was rejected:';
 const NO_KEY = "couldn't find key k in Secret ns/s";
@@ -206,7 +211,7 @@ export const examples: readonly (readonly [string, string | Example, ...(string 
     {
       facts: [
         '-event Warning FailedPreStopHook a: failed',
-        '+event Warning FailedPreStopHook a: failed: it did not end in time',
+        '+event Warning FailedPreStopHook a: failed: its command exited with 1',
       ],
     },
     `${A}.state.terminated.message = => Exec lifecycle hook`,
@@ -275,13 +280,41 @@ export const examples: readonly (readonly [string, string | Example, ...(string 
   ],
   [
     '25 Normal',
-    { facts: ['-event Normal X a: x', ...Array.from({ length: 25 }, (_, i) => ` event Normal X a: ${i}`)] },
-    '-event Normal X a: 0',
+    { facts: [...normalEvents(24), NOT_KILLED, ' event Normal Killing b: x'] },
+    { facts: [...normalEvents(24), NOT_KILLED] },
+    { facts: [...normalEvents(26), NOT_KILLED] },
+    { facts: [NOT_KILLED, ...normalEvents(25)] },
+    { facts: [...normalEvents(24), '-event Normal Started a: x', ' event Normal Started b: x'] },
+    '-event Warning X a: x',
   ],
   [
-    '25 Warning',
-    { facts: [`+${UNHEALTHY} 503`], warnings: { peer: 25, skiff: 0 } },
+    "Skiff's 25 Warning",
+    { facts: [SPAM, `-${UNAVAILABLE}`, ' event Warning New a: x'], warnings: { peer: 3, skiff: 26 } },
+    { warnings: { peer: 25, skiff: 24 } },
+    { facts: [`-${UNAVAILABLE}`, SPAM] },
+    { facts: [' event Warning X a: 1', '-event Warning X a: 2'] },
+    ' event Warning New a: again',
+    '-event Warning FailedPreStopHook a: PreStopHook failed',
+    NOT_KILLED,
+  ],
+  [
+    "peer's 25 Warning",
+    {
+      facts: [
+        SPAM,
+        `+${UNAVAILABLE}`,
+        '+event Warning FailedPreStopHook a: PreStopHook failed: it did not end in time',
+      ],
+      a: { ...failsWith(503), lifecycle: { preStop: {} } },
+      warnings: { peer: 25, skiff: 3 },
+    },
     { warnings: { peer: 24, skiff: 25 } },
+    { facts: [`+${UNAVAILABLE}`, SPAM] },
+    { facts: [`+${UNAVAILABLE}`] },
+    '+event Warning FailedPreStopHook a: PreStopHook failed: wrong',
+    { a: failsWith(503) },
+    { a: { ...failsWith(404), lifecycle: { preStop: {} } } },
+    { a: { lifecycle: { preStop: {} } } },
   ],
   [
     'The end of a log',

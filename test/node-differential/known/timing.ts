@@ -1,6 +1,7 @@
 import { isSidecar } from '../../../src/kube/api/helpers/pod-containers.ts';
 import type { Facts } from '../report.ts';
 import { wordsOf } from '../rest.ts';
+import { HOOK_FAILURE } from './deliberate.ts';
 import {
   type Context,
   containerOf,
@@ -12,6 +13,7 @@ import {
   nameIn,
   onlyPeer,
   onlySkiff,
+  type Side,
   statusOf,
 } from './rules.ts';
 
@@ -25,6 +27,36 @@ function failedProbe(fact: string, context: Context) {
   const number = container?.ports?.find(({ name }) => name === port)?.containerPort ?? port;
   const dialled = /(?:dial tcp |Get "https?:\/\/)[^\s/]+:(\d+)/.exec(fact)?.[1];
   return dialled === undefined || Number(dialled) === number ? probe : undefined;
+}
+
+/** Whether the container has the probe or hook of this event, and the message is one that it can cause. */
+function isDeclaredFailure(fact: string, context: Context): boolean {
+  if (/^event Warning FailedPreStopHook \S+ PreStopHook failed: /.test(fact))
+    return HOOK_FAILURE.test(fact) && containerOf(fact, context)?.lifecycle?.preStop !== undefined;
+  const { exec, httpGet, tcpSocket } = failedProbe(fact, context) ?? {};
+  const message = /^[^:]+: \w+ probe failed: (.*)/s.exec(fact)?.[1] ?? '';
+  if (exec) return /^(output [1-9]|command timed out)/.test(message);
+  if (tcpSocket) return message.startsWith('dial tcp ');
+  if (!httpGet) return false;
+  return message.startsWith('Get "') || message === `HTTP probe failed with statuscode: ${httpGet.path?.slice(-3)}`;
+}
+
+/** What the spam filter lets through for one pod and type. */
+const EVENT_BURST = 25;
+/** In the order in which they were first written. */
+const eventsOf = (facts: Facts, type: string) => Object.keys(facts).filter((one) => one.startsWith(`event ${type} `));
+const reasonOf = (event: string) => event.split(' ')[2];
+const withoutMessage = (event: string) => event.split(':')[0];
+const hasSpentWarnings = (side: Side, context: Context) =>
+  context.warnings[side] >= EVENT_BURST && has(context[side], /^event Warning Unhealthy /);
+
+/** Whether `event` is one of `events`, and the other side had no budget for any later one. */
+function followsAll(event: string, events: readonly string[], hadBudget: (event: string) => boolean): boolean {
+  // Containers are stopped and probed in parallel.
+  const isConcurrent = (one: string) =>
+    /^event \w+ (Killing|Unhealthy) /.test(one) && reasonOf(one) === reasonOf(event) && nameIn(one) !== nameIn(event);
+  const index = events.indexOf(event);
+  return index >= 0 && events.slice(index + 1).every((one) => isConcurrent(one) || !hadBudget(one));
 }
 
 /** What depends on the moment of the snapshot, with either kubelet. */
@@ -123,18 +155,39 @@ export const timing: readonly KnownDifference[] = [
   },
   {
     reason: 'A pod gets at most 25 Normal events at once, and one of them may be StoppingSandbox',
-    matches: ({ fact, skiff }, context) =>
-      fact.startsWith('event Normal ') &&
-      skiff === undefined &&
-      Object.keys(context.skiff).filter((one) => one.startsWith('event Normal ')).length >= 25,
+    when: ({ skiff }) => eventsOf(skiff, 'Normal').length === EVENT_BURST,
+    matches: ({ fact, skiff }, context) => {
+      // The kubelets word Normal events differently.
+      const written = eventsOf(context.skiff, 'Normal').map(withoutMessage);
+      return (
+        skiff === undefined &&
+        followsAll(fact, eventsOf(context.peer, 'Normal'), (one) => written.includes(withoutMessage(one)))
+      );
+    },
   },
   {
-    reason: 'A pod gets at most 25 Warning events at once, and a failing probe has used them up on the slower node',
-    matches: ({ fact, peer }, { warnings }) =>
-      peer
-        ? warnings.skiff >= 25 && fact.startsWith('event Warning ')
-        : warnings.peer >= 25 &&
-          /^event Warning (Unhealthy \S+ \w+ probe|FailedPreStopHook \S+ PreStopHook) failed/.test(fact),
+    reason:
+      "A failing probe has used up Skiff's 25 Warning events for a pod, so it writes only the first of each reason",
+    when: (context) => hasSpentWarnings('skiff', context),
+    matches: ({ fact, skiff }, context) => {
+      const written = eventsOf(context.skiff, 'Warning');
+      const firstLike = (event: string) => written.find((one) => reasonOf(one) === reasonOf(event));
+      const neededBudget = (one: string) =>
+        written.includes(one) && (one !== firstLike(one) || one === firstLike(fact));
+      return (
+        skiff === undefined &&
+        firstLike(fact) !== undefined &&
+        followsAll(fact, eventsOf(context.peer, 'Warning'), neededBudget)
+      );
+    },
+  },
+  {
+    reason: "A failing probe has used up the peer's 25 Warning events for a pod, so only Skiff reports a later failure",
+    when: (context) => hasSpentWarnings('peer', context),
+    matches: ({ fact, peer }, context) =>
+      peer === undefined &&
+      isDeclaredFailure(fact, context) &&
+      followsAll(fact, eventsOf(context.skiff, 'Warning'), (one) => one in context.peer),
   },
   {
     reason: "The end of a log, as a termination message, has more or fewer of the probes' requests",
