@@ -48,7 +48,9 @@ async function fileFaults(host: Host): Promise<Fault[]> {
       return {
         name: `${verb} ${kind}`,
         group: `${verb} ${isDatabase ? kind : (/.*(\/volumes|\/snapshots|\/sandboxes)/.exec(kind)?.[0] ?? kind.split('/').slice(0, -1).slice(0, 6).join('/'))}`,
-        script: each(`cp -a --parents --remove-destination "$f" saved || continue; ${damage}`),
+        script: each(
+          `[ -e "$f" ] || [ -L "$f" ] || continue; mkdir -p "saved\${f%/*}"; cp -aT --remove-destination "$f" "saved$f"; ${damage}`,
+        ),
         ...(!isDatabase && { undo }),
         clues: files,
       };

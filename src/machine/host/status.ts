@@ -22,6 +22,7 @@ import {
 import { isSuspended } from '../supervisor/process.ts';
 import { type ComponentState, componentState, removedNodeOf } from '../supervisor/supervision.ts';
 import { checkApi, type WorkloadCheck } from './checks/api-checks.ts';
+import { checkBuildCopy } from './checks/build-check.ts';
 import { checkCertificates } from './checks/certificate-checks.ts';
 import { checkLoad, checkProcess, failed, passed } from './checks/checks.ts';
 import { checkClock } from './checks/clock-checks.ts';
@@ -112,6 +113,7 @@ export async function status(dataDir: string, checkWorkloads: WorkloadCheck): Pr
     checkRegistry(installation.settings, commandFor(paths, 'logs server')),
     checkProxy(paths),
     checkDisks(paths),
+    checkBuildCopy(installation),
     // A worker's cluster reports its damage.
     isWorkerDir(paths.dataDir) ? [] : checkDamage(installation),
     checkClock(installation),

@@ -1,10 +1,18 @@
-import { chmodSync, existsSync, readdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
+import { chmodSync, existsSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { fakeNode } from '../../../test/support/fake-node.ts';
 import { scratchDir, writeFiles } from '../data-dir/files.testing.ts';
-import { isKeptScript, keepBuild, ownScript, pruneBuilds, selectedScript, selectScript } from './builds.ts';
+import {
+  damagedBuild,
+  isKeptScript,
+  keepBuild,
+  ownScript,
+  pruneBuilds,
+  selectedScript,
+  selectScript,
+} from './builds.ts';
 
 function setUp() {
   const root = scratchDir();
@@ -46,13 +54,18 @@ test('unchanged files find their copy without a checksum, and an overwrite of th
   expect(readFileSync(await keepBuild(dataDir, script), 'utf8')).toBe('two');
 });
 
-test('a copy that has lost a bundle is made again', async () => {
+test.each([
+  ['lost', (file: string) => rmSync(file)],
+  ['overwritten', (file: string) => writeFileSync(file, 'bad')],
+])('a copy whose bundle is %s is named, and made again', async (_, damage) => {
   const { dataDir, script, install } = setUp();
   install('one');
-  const bundle = join(dirname(await keepBuild(dataDir, script)), 'skiff.pack');
-  rmSync(bundle);
+  const kept = await keepBuild(dataDir, script);
+  const bundle = join(dirname(kept), 'skiff.pack');
+  damage(bundle);
+  expect([kept, script].map((one) => damagedBuild(dataDir, one))).toEqual([dirname(dirname(kept)), undefined]);
   await keepBuild(dataDir, script);
-  expect(existsSync(bundle)).toBe(true);
+  expect([readFileSync(bundle, 'utf8'), damagedBuild(dataDir, kept)]).toEqual(['one', undefined]);
 });
 
 test("pruning keeps the named builds and the user's files, and a deleted build is no longer selected", async () => {

@@ -7,7 +7,7 @@ import { createRequire } from 'node:module';
 import { basename, dirname, join, relative } from 'node:path';
 import { crc32 } from 'node:zlib';
 import * as v from 'valibot';
-import { ignoreErrno } from '../../lib/errors/errno.ts';
+import { ignoreErrno, unlessErrno } from '../../lib/errors/errno.ts';
 import { fsyncPath, fsyncPathAsync } from '../../lib/fs/fsync.ts';
 import { makeDirectorySync } from '../../lib/fs/make-directory.ts';
 import { removeTree } from '../../lib/fs/remove-tree.ts';
@@ -24,6 +24,7 @@ const BUNDLES = [LAUNCHER, 'skiff.pack'];
 const MIN_FREE_BYTES = 256 * 2 ** 20;
 /** In a copy: the installed files that it was last found to match. */
 const STAMP = 'source-stamp';
+const NAME_PREFIX = `${skiffBuild.replace(/[^\w.]/g, '-')}-`;
 const FILE_TIME_TICK_MS = 20;
 
 const buildsDir = (dataDir: string) => join(dataDir, 'builds');
@@ -65,8 +66,7 @@ export async function keepBuild(dataDir: string, script = ownScript()): Promise<
   const known = stamp && subdirectories(builds).find((dir) => readIfPresent(join(dir, STAMP)) === stamp);
   const dir = known || join(builds, nameOf(dist));
   const kept = join(dir, 'dist', LAUNCHER);
-  const sizeOf = (file: string) => statSync(file, { throwIfNoEntry: false })?.size;
-  if (BUNDLES.some((bundle) => sizeOf(join(dir, 'dist', bundle)) !== sizeOf(join(dist, bundle)))) {
+  if (isDamagedCopy(kept)) {
     const { bavail, bsize } = statfsSync(dataDir);
     if (bavail * bsize < MIN_FREE_BYTES) return script;
     makeDirectorySync(dirname(dir), 0o700);
@@ -81,9 +81,21 @@ export async function keepBuild(dataDir: string, script = ownScript()): Promise<
   return isExecutable(kept) ? kept : script;
 }
 
-function nameOf(dist: string): string {
+function checksumOf(dist: string): string {
   const checksum = BUNDLES.reduce((sum, name) => crc32(readFileSync(join(dist, name)), sum), 0);
-  return `${skiffBuild.replace(/[^\w.]/g, '-')}-${checksum.toString(16).padStart(8, '0')}`;
+  return checksum.toString(16).padStart(8, '0');
+}
+
+const nameOf = (dist: string) => NAME_PREFIX + checksumOf(dist);
+
+const isDamagedCopy = (script: string) =>
+  !dirname(dirname(script)).endsWith(`-${unlessErrno(['ENOENT'], () => checksumOf(dirname(script)))}`);
+
+/** The directory of `script`, if that is a copy of this build whose bundles are lost or changed. `keepBuild` replaces it. */
+export function damagedBuild(dataDir: string, script: string): string | undefined {
+  const dir = dirname(dirname(script));
+  const isCopy = dir.startsWith(join(resolveSymlinks(buildsDir(dataDir)), NAME_PREFIX));
+  return isCopy && isDamagedCopy(script) ? dir : undefined;
 }
 
 /** Identifies the bundles without reading them. Undefined while another write could still get the same file time. */

@@ -15,8 +15,10 @@ import type { CheckResult } from '../../../lib/check-result.ts';
 import { skiffBuild } from '../../../lib/version.ts';
 import { commandFor } from '../../data-dir/invocation.ts';
 import { readServerBuilds } from '../../membership/exports.ts';
+import { damagedBuild } from '../../supervisor/builds.ts';
 import type { Installation } from '../../supervisor/installation.ts';
 import { localConfig, localNodeNames, nodeBuilds } from '../upgrade/cluster-builds.ts';
+import { failed } from './checks.ts';
 
 /** A machine without a server knows only its own node. */
 export interface ClusterBuilds extends Machines {
@@ -68,4 +70,14 @@ export async function checkBuild(client: Client, installation: Installation): Pr
   ];
   const cluster = { local, servers, nodes: nodeBuilds(known) };
   return compareBuilds(skiffBuild, cluster, commandFor(installation.paths, 'up'));
+}
+
+/** Running processes load parts of their copy on demand, and restart from it. */
+export function checkBuildCopy({ paths, launches }: Installation): CheckResult[] {
+  const scripts = new Set([launches.server?.script, launches.agent?.script]);
+  return [...scripts]
+    .flatMap((script) => (script && damagedBuild(paths.dataDir, script)) || [])
+    .map((dir) =>
+      failed('files', `Skiff's copy of itself in ${dir} is damaged`, `Copy it again: ${commandFor(paths, 'up')}`),
+    );
 }

@@ -26,6 +26,7 @@ const names = {
     dataDir: [
       ...['skiff-agent.json', ownershipFileName, 'agent/kubelet.kubeconfig', 'agent/network-config.json'],
       ...['client', 'server'].map((use) => `agent/pki/kubelet-${use}-current.pem`),
+      'builds/selected.json',
       'cni/state/network.json',
     ],
     runDir: ['owner.json', 'cgroup', 'cluster-domains.json'],
