@@ -17,6 +17,7 @@ import { commandFor } from '../../data-dir/invocation.ts';
 import { readServerBuilds } from '../../membership/exports.ts';
 import { damagedBuild } from '../../supervisor/builds.ts';
 import type { Installation } from '../../supervisor/installation.ts';
+import { readLastStart } from '../../supervisor/launch-record.ts';
 import { localConfig, localNodeNames, nodeBuilds } from '../upgrade/cluster-builds.ts';
 import { failed } from './checks.ts';
 
@@ -73,8 +74,8 @@ export async function checkBuild(client: Client, installation: Installation): Pr
 }
 
 /** Running processes load parts of their copy on demand, and restart from it. */
-export function checkBuildCopy({ paths, launches }: Installation): CheckResult[] {
-  const scripts = new Set([launches.server?.script, launches.agent?.script]);
+export function checkBuildCopy({ paths, components }: Installation): CheckResult[] {
+  const scripts = new Set(components.map((component) => readLastStart(paths.dataDir, component)?.script));
   return [...scripts]
     .flatMap((script) => (script && damagedBuild(paths.dataDir, script)) || [])
     .map((dir) =>
