@@ -11,6 +11,7 @@ export const gate: Readonly<Record<string, readonly string[]>> = {
   'DNS and Gateways': ['long:dns-handover', 'long:gateway-api'],
   'Volumes and backups': ['long:volumes', 'long:restore', 'long:import'],
   'High availability and settings': ['long:failover', 'long:settings'],
+  'Healing and status': ['long:healing', 'long:health'],
   Upgrades: ['long:upgrade-addons', 'long:release-data'],
   'Installation, Docker and kind': ['long:github-action', 'long:kind'],
   'Compose and stack files': ['long:compose-nodes'],

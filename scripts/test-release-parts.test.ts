@@ -20,8 +20,9 @@ test('every Vitest project and every harness has a part, and each harness gets t
   expect([...new Set(suites.map((command) => command[2]))].sort()).toEqual(Object.keys(projects).sort());
   const programs = Object.values(harnesses).map(({ program }) => program);
   expect(commands.flat()).toEqual(expect.arrayContaining([...programs, '--soak']));
-  // The benchmark draws no random cases.
+  // The damage sweep and the benchmark draw no random cases.
   expect(commands.filter((command) => !suites.includes(command) && !command.includes('4711'))).toEqual([
+    [process.execPath, 'test/damage/run.ts'],
     [process.execPath, 'bench/release.ts'],
   ]);
 });

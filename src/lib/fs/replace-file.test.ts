@@ -71,6 +71,7 @@ test('no other source renames a file that it has written', () => {
     'machine/host/upgrade/resume.ts': 'a log that a process still writes to',
     'machine/supervisor/builds.ts': 'a directory',
     'node/container-runtime/cache/directory.ts': 'a cloned or streamed layer, which several nodes may write at once',
+    'node/container-runtime/containerd/damage.ts': "containerd's directories, which a repair sets aside",
     'node/kubelet/volumes/atomic-writer.ts': "the symlink swap of Kubernetes' projected volumes",
     'node/kubelet/volumes/item-links.ts': "a file in a pod's volume, with its owner and mode",
   };
