@@ -27,6 +27,8 @@ class Comparison extends Simulation {
   choices = 0;
   /** No preemption is under way, so the admitter and the rules see the same usage. */
   #isCalm = true;
+  /** Those that a cycle restrained when the pass began. Their admission ends the cycle before it is checked. */
+  #inCycle: readonly string[] = [];
 
   constructor(cohorts: readonly NodeConfig[], queues: readonly QueueConfig[]) {
     super(cohorts, queues);
@@ -44,7 +46,12 @@ class Comparison extends Simulation {
 
   override decide(): Decision[] {
     this.#isCalm = this.stopping.size === 0 && this.admitter.queues.values().every(({ claims }) => claims.size === 0);
+    this.#inCycle = [...this.waiting.values()].filter((entry) => this.#sparesSome(entry)).map(({ key }) => key);
     return super.decide();
+  }
+
+  #sparesSome(entry: Waiting): boolean {
+    return this.admitter.history.chains.spared(entry, [...this.admitter.queues.values()]).length > 0;
   }
 
   checkWaiting(): void {
@@ -94,8 +101,7 @@ class Comparison extends Simulation {
       // With other victims than Kueue's, a flavor can rank differently.
       const reclaiming = new Rules(this.quotas, work, { reclaimsEachResource: true });
       if (reclaiming.prefer(group.map((option) => reclaiming.outcome(option, running)))?.usage === own) continue;
-      if (this.admitter.history.chains.spared({ ...work, podSets: [] }, [...this.admitter.queues.values()]).length > 0)
-        this.cycles++;
+      if (this.#inCycle.includes(key) || this.#sparesSome({ ...work, podSets: [] })) this.cycles++;
       else this.faults.push(`${key} got ${own?.[0]?.flavor}, not ${best[i]?.usage[0]?.flavor}`);
     }
   }
@@ -163,7 +169,7 @@ test('so it does in trees of cohorts with several flavors, and in the flavor tha
   timeout: TIMEOUT_MS,
 }, () => {
   const count = Math.ceil(SEEDS / 4);
-  const pinned = [39, 219, 287, 671398, 671597, 995472124, 995472314, 995472859];
+  const pinned = [39, 219, 287, 671398, 671597, 120468225, 995472124, 995472314, 995472859];
   const seedsWith = compareAll(treeWorld, [...testSeeds(count, 1), ...pinned]);
   expect(seedsWith('preemptions')).toBeGreaterThan(count / 2);
   expect(seedsWith('choices')).toBeGreaterThan(count / 2);
