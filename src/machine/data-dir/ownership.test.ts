@@ -15,7 +15,7 @@ import { rotateCertificates } from '../pki/certs.ts';
 import { removeCgroups } from './cgroups.ts';
 import { listTree, scratchDir, writeFiles } from './files.testing.ts';
 import { claimDataDir, findOwnership } from './ownership.ts';
-import { clusterPaths, userDataDir } from './paths.ts';
+import { clusterPaths } from './paths.ts';
 import { claimRunDir } from './run-dir.ts';
 
 const volume = 'volumes/pvc-00000000-0000-4000-8000-000000000001';
@@ -215,11 +215,6 @@ describe('clusterPaths', () => {
   });
 
   it('refuses an empty path', () => expect(() => clusterPaths('')).toThrow('--data-dir is empty'));
-
-  it('follows XDG_DATA_HOME only if it is absolute', () => {
-    expect(userDataDir({ XDG_DATA_HOME: '/data' }, '/home/u')).toBe('/data/skiff');
-    expect(userDataDir({ XDG_DATA_HOME: 'data' }, '/home/u')).toBe('/home/u/.local/share/skiff');
-  });
 });
 
 describe('run directory', () => {

@@ -22,20 +22,26 @@ export function imageCacheDir({ SKIFF_IMAGE_CACHE: given }: NodeJS.ProcessEnv): 
 export const MEMBER_RECORD = 'etcd-member.json';
 
 /** https://specifications.freedesktop.org/basedir-spec/latest/ */
-export function userDataDir(env: NodeJS.ProcessEnv, home: string): string {
+function userDataDir(env: NodeJS.ProcessEnv, home: string): string {
   const base = env.XDG_DATA_HOME ?? '';
   return join(isAbsolute(base) ? base : join(home, '.local', 'share'), 'skiff');
 }
 
-function findDefaultDataDir(): string {
-  const uid = process.getuid?.() ?? -1;
-  if (uid === 0 || (existsSync(systemDataDir) && statSync(systemDataDir).uid === uid)) return systemDataDir;
-  const home = unlessErrno(['ERR_SYSTEM_ERROR'], homedir);
-  return home ? userDataDir(process.env, home) : systemDataDir;
+/** /var/lib/skiff for root and for a user who owns it; otherwise a per-user directory. */
+export function chooseDataDir(
+  user: { readonly uid: number; readonly home: string | undefined },
+  systemDirOwner: number | undefined,
+  env: NodeJS.ProcessEnv,
+): string {
+  if (user.uid === 0 || user.uid === systemDirOwner || !user.home) return systemDataDir;
+  return userDataDir(env, user.home);
 }
 
-/** /var/lib/skiff for root and for a user who owns it; otherwise a per-user directory. */
-export const defaultDataDir = findDefaultDataDir();
+export const defaultDataDir = chooseDataDir(
+  { uid: process.getuid?.() ?? -1, home: unlessErrno(['ERR_SYSTEM_ERROR'], homedir) },
+  existsSync(systemDataDir) ? statSync(systemDataDir).uid : undefined,
+  process.env,
+);
 
 /** The files and host-wide names of one cluster. Directories that hold mounts are free of symlinks. */
 export interface ClusterPaths {

@@ -1,9 +1,8 @@
 import { join } from 'node:path';
-import { NODE_DELETION_COST } from '../../kube/api/contracts/node-deletion.ts';
 import { messageOf } from '../../lib/errors/message-of.ts';
 import { PENDING_DIR } from '../../node/volumes/exports.ts';
 import { writeOwnership } from '../data-dir/ownership-record.ts';
-import { type ClusterPaths, clusterPaths } from '../data-dir/paths.ts';
+import { clusterPaths } from '../data-dir/paths.ts';
 import { isMember, leaveCluster, readMember } from '../ha/etcd/exports.ts';
 import { usesEtcd } from '../state-checks/open-etcd.ts';
 import { readStoreRecord } from '../state-checks/store-record.ts';
@@ -12,10 +11,10 @@ import { removeUnits } from '../supervisor/systemd.ts';
 import { type StopOptions, stopInstallation, withInstallation } from './down.ts';
 import { removeUserContexts } from './kubeconfig/user-kubeconfig.ts';
 import { refuseWorkerDataDir } from './nodes/topology.ts';
-import { abbreviate } from './teardown/abbreviate.ts';
 import { confirmReset } from './teardown/confirm-reset.ts';
 import { describeVolumes, findVolumes, unsentVolumes, volumeDirectories } from './teardown/kept-volumes.ts';
 import { removeDataDir } from './teardown/remove-data-dir.ts';
+import { describeReset, questionFor, volumesToKeep } from './teardown/reset-plan.ts';
 import { allWorkers } from './workers.ts';
 
 export interface ResetOptions extends StopOptions {
@@ -34,20 +33,11 @@ export async function reset(options: ResetOptions): Promise<void> {
   const paths = clusterPaths(options.dataDir);
   refuseWorkerDataDir(paths);
   const found = findInstallation(paths);
-  if (found && !options.confirmed && !(await confirmReset(paths.dataDir, questionFor(found, options))))
-    return options.progress.say('Nothing was changed.');
+  if (found && !options.confirmed) {
+    const question = questionFor(found, { isPart: livesOn(found), deleteVolumes: options.deleteVolumes });
+    if (!(await confirmReset(paths.dataDir, question))) return options.progress.say('Nothing was changed.');
+  }
   await withInstallation(options, 'delete', (installation) => deleteInstallation(installation, options));
-}
-
-function questionFor(installation: Installation, { deleteVolumes }: ResetOptions): string | undefined {
-  const { paths, ownership, components } = installation;
-  const hasKept = ownership.keptVolumes !== undefined;
-  if (hasKept && components.length === 0 && deleteVolumes) return `Delete the volumes in ${paths.localVolumes}?`;
-  if (livesOn(installation))
-    return `Delete this machine's part of the cluster in ${paths.dataDir}, ${deleteVolumes ? 'with' : 'except'} its volumes?`;
-  return hasKept && !deleteVolumes
-    ? `Delete everything in ${paths.dataDir}, except the volumes that an earlier reset kept?`
-    : undefined;
 }
 
 /** Whether the cluster's objects are also elsewhere. If a record cannot be read, they may be. */
@@ -72,12 +62,8 @@ async function deleteInstallation(installation: Installation, options: ResetOpti
   const node = member || (isPart && components.includes('agent') ? nodeIdentity(installation).name : '');
   const waits = isPart || timeoutSeconds !== undefined;
   await (options.stop ?? stopInstallation)(installation, progress, waits ? { timeoutSeconds } : 'skip');
-  const keeps = (name: string) => !deleteVolumes && (isPart || (ownership.keptVolumes?.includes(name) ?? false));
-  const volumes = volumeDirectories(paths).filter(
-    (name) => keeps(name) && !ownership.preexisting.includes(`volumes/${name}`),
-  );
-  const unsent = keeps(PENDING_DIR) ? unsentVolumes(paths) : [];
-  const kept = [...volumes, ...(unsent.length > 0 ? [PENDING_DIR] : [])];
+  const onDisk = { volumes: volumeDirectories(paths), unsent: unsentVolumes(paths) };
+  const { volumes, unsent, kept } = volumesToKeep(ownership, onDisk, { isPart, deleteVolumes });
   const record = { ...ownership, keptVolumes: kept.length > 0 ? kept : undefined };
   // Before anything is deleted: a repeated reset could no longer tell that this machine was part of a cluster.
   if (record.keptVolumes) writeOwnership(record);
@@ -90,54 +76,15 @@ async function deleteInstallation(installation: Installation, options: ResetOpti
     kubeconfigProblem = messageOf(error);
   }
   const left = await progress.step('Data', () => removeDataDir(record));
-  const others = node ? workers.map(({ name }) => name) : [];
-  if (node)
-    progress.say(
-      `The node's data is deleted. Unless it was retired, its cluster lists ${[node, ...others].join(', ')} until you delete the Node there. ${NODE_DELETION_COST}`,
-    );
-  else if (isPart) progress.say("This machine's part of the cluster is deleted.");
-  else if (!ownership.keptVolumes || components.length > 0) progress.say('The cluster is deleted.');
-  else if (kept.length === 0) progress.say('The volumes are deleted.');
-  const lines = [
-    ...aboutVolumes(describeVolumes(paths.localVolumes, volumes, known), others, node),
-    ...aboutUnsent(describeVolumes(join(paths.localVolumes, PENDING_DIR), unsent, known)),
-    ...(kept.length > 0 ? ['A reset with --delete-volumes erases them for good.'] : []),
-    ...aboutFiles(paths, left),
-  ];
+  const lines = describeReset(installation, {
+    isPart,
+    node,
+    workers: workers.map(({ name }) => name),
+    volumes: describeVolumes(paths.localVolumes, volumes, known),
+    unsent: describeVolumes(join(paths.localVolumes, PENDING_DIR), unsent, known),
+    left,
+  });
   for (const line of lines) progress.say(line);
   if (kubeconfigProblem)
     throw new Error(`Cannot remove the cluster's context from the kubeconfig: ${kubeconfigProblem}.`);
-}
-
-function aboutVolumes(volumes: readonly string[], workers: readonly string[], node: string): string[] {
-  if (volumes.length === 0) return [];
-  return [
-    'Kept these volumes, which claims may still be bound to ("kubectl get pv" shows them):',
-    ...volumes,
-    'Pods get them back when this machine joins again with the same node name.',
-    // A join brings back only the first node.
-    ...workers.map(
-      (name) => `For those of ${name}, then run on a server: skiff volume move --from ${name} --to ${node}`,
-    ),
-  ];
-}
-
-function aboutUnsent(volumes: readonly string[]): string[] {
-  if (volumes.length === 0) return [];
-  return [
-    'Kept these restored volumes, which have not reached their nodes yet:',
-    ...volumes,
-    'Their pods wait until this machine joins again as a server, or the backup is restored again.',
-  ];
-}
-
-function aboutFiles(paths: ClusterPaths, left: readonly string[]): string[] {
-  const foreign = left.filter((name) => name !== 'backups' && name !== 'host-paths');
-  return [
-    ...(left.includes('backups') ? [`Kept the backups in ${paths.backups}.`] : []),
-    ...(left.includes('host-paths')
-      ? [`Kept what pods stored through hostPath volumes in ${join(paths.dataDir, 'host-paths')}.`]
-      : []),
-    ...(foreign.length > 0 ? [`Kept what Skiff did not create in ${paths.dataDir}: ${abbreviate(foreign)}.`] : []),
-  ];
 }

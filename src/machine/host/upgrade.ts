@@ -24,6 +24,7 @@ import { startComponents } from './start.ts';
 import { refuseDowngrade } from './upgrade/downgrade.ts';
 import { trackEncryption } from './upgrade/encrypted-since.ts';
 import type { UpgradeFlags } from './upgrade/flags.ts';
+import { mustRestart } from './upgrade/must-restart.ts';
 import { nodeAccessFailure, requireNodeAccess } from './upgrade/node-access.ts';
 import { refuseBrokenBuild, refuseForeignUnit, refuseUnsafeSkew } from './upgrade/preflight.ts';
 import { findProcesses, type SkiffProcess } from './upgrade/processes.ts';
@@ -55,21 +56,17 @@ export async function startOrUpgrade(
   const found = await findProcesses(installation, workers, script);
   const { processes, changed, before } = await withChangedSettings(installation, found, flags);
   const outdated = processes.filter(({ isOutdated }) => isOutdated);
-  const moves = (one: SkiffProcess) =>
-    options.moveToSystemd && one.mode !== 'systemd' && isSystemdRunning() && hasUnit(one.paths, one.component);
-  const reloads = ({ component }: SkiffProcess) => options.restartAgents && component === 'agent';
-  // As after a killed command. Such a process needs the way back as much as a running one.
-  const isBetweenStarts = ({ isReconfigured, isOutdated, last, worker }: SkiffProcess) =>
-    isReconfigured && !isOutdated && last && !installation.wasDown && (!worker || isAttached(worker));
   const stranded = new Set<SkiffProcess>();
   for (const one of processes.filter(({ mode }) => mode === 'supervisor' || mode === 'systemd'))
     if (removedNodeOf(one.paths, one.component, (await componentState(one.paths, one.component)).pid))
       stranded.add(one);
   if (stranded.size > 0) progress.say(`Restarting Skiff, because its Node.js was removed. ${fateOfPods(options)}`);
   const running = processes.filter((one) =>
-    one.mode === 'stopped'
-      ? isBetweenStarts(one)
-      : one.isOutdated || one.isReconfigured || moves(one) || reloads(one) || stranded.has(one),
+    mustRestart(one, flags, {
+      isStranded: stranded.has(one),
+      hasUnit: isSystemdRunning() && hasUnit(one.paths, one.component),
+      wasUp: !installation.wasDown && (!one.worker || isAttached(one.worker)),
+    }),
   );
   const from = [...new Set(outdated.map(({ build }) => build))].join(' and ');
   const backup = outdated.length > 0 ? await prepare(installation, processes, from, options) : undefined;
