@@ -76,14 +76,18 @@ export async function memoryCluster() {
   return { client, core, store, ...objectsIn(client) };
 }
 
-export async function serveCluster(paths: ClusterPaths, handlers: Readonly<Record<string, PathHandler>> = {}) {
+export async function serveCluster(
+  paths: ClusterPaths,
+  handlers: Readonly<Record<string, PathHandler>> = {},
+  allows: (request: { readonly verb: string }) => boolean = () => true,
+) {
   const cluster = await memoryCluster();
   claimDataDir(paths, 'server');
   const certificates = ensureCertificates(paths.certificates, { hostnames: [], ips: [] });
   const http = createHttpServer({
     core: cluster.core,
     authenticate: () => ({ name: 'admin', groups: ['system:masters'] }),
-    authorizer: { authorize: () => ({ allowed: true, reason: '' }) },
+    authorizer: { authorize: (request) => ({ allowed: allows(request), reason: '' }) },
     tls: certificates.serving,
     log: silent,
     handlers,

@@ -1,4 +1,4 @@
-import { existsSync, readdirSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
 import { FakeHost, replace } from '../../../test/support/fake-host.ts';
@@ -8,12 +8,13 @@ import { clusterPaths } from '../data-dir/paths.ts';
 import { SettingValues } from '../settings/values.ts';
 import { writeLaunch } from '../supervisor/launch-record.ts';
 import { supervisorOf } from '../supervisor/supervision.ts';
-import { changedParts, lostPart, partsOf } from './content.ts';
+import { changedParts, lostPart, partsKey, partsOf } from './content.ts';
 import { editedFiles } from './edited-files.ts';
 import { copiesDir, copyName, pruneCopies, snapshotFiles, startedCopy, withAbsoluteFiles } from './files.ts';
 import { goneFiles, withCopiesOfGoneFiles } from './gone-files.ts';
 import { startedEntries, storedEntries } from './local.ts';
 import { digestOf } from './model/entries.ts';
+import { isManaged } from './server-follower.ts';
 
 const name = 'admission-control-config-file';
 
@@ -106,4 +107,22 @@ test("the copy of a machine's own file stays only while a flag or the last start
   for (const copy of copies) replaceFile(copy, '');
   pruneCopies(paths, [`kubelet-config=${copies[1]}`]);
   expect(copies.map((copy) => existsSync(copy))).toEqual([true, true, false]);
+});
+
+test("a start copies a machine's own file into the run directory, and remembers the parts of one that has gone", async () => {
+  const { paths, file } = await startWithFile();
+  const [dir, server] = [dirname(file), { args: [`--${name}=root`], cwd: dirname(file) }];
+  expect([isManaged(paths), snapshotFiles(paths, 'server', { args: [], cwd: '/' })]).toEqual([true, undefined]);
+  const digests = snapshotFiles(paths, 'server', {
+    args: ['--encryption-provider-config=tokens', '--audit-policy-file=none'],
+    cwd: dir,
+  });
+  expect(digests).toEqual({ 'encryption-provider-config': [digestOf('old')], 'audit-policy-file': [''] });
+  expect(readFileSync(startedCopy(paths, 'encryption-provider-config', digestOf('old')), 'utf8')).toBe('old');
+  writeFileSync(join(dir, 'root'), 'plugins: [{path: tokens}]');
+  const files = snapshotFiles(paths, 'server', server);
+  expect(files?.[partsKey(name)]).toEqual([expect.stringMatching(/root$/), `${digestOf('old')} ${file}`]);
+  writeLaunch(paths.dataDir, 'server', { ...server, files });
+  rmSync(file);
+  expect(snapshotFiles(paths, 'server', server)).toEqual(files);
 });

@@ -51,3 +51,25 @@ it('gives its limits only to a local Podman as root, if that may not raise them'
   process.env.CONTAINER_HOST = 'ssh://remote.invalid';
   expect(await hasLimits('podman')).toBe(false);
 });
+
+it("names an engine's failure in one line, or else its exit code", async () => {
+  const [host, engine] = [new FakeHost(), new Engine('docker')];
+  host.install('docker', ([verb, message]) =>
+    verb === 'ok' ? 'x' : Promise.reject(Object.assign(new Error(message), { exitCode: 3 })),
+  );
+  const read = () => Promise.reject(new Error('unreadable'));
+  const calls = [
+    engine.run(['a', 'b\n c']),
+    engine.run(['a', '']),
+    engine.stream(['a', 'b\n c'], { read }),
+    engine.stream(['a', ''], {}),
+    engine.stream(['ok'], { read }),
+  ];
+  expect(await Promise.all(calls.map((call) => call.catch(({ message }) => message)))).toEqual([
+    '"docker a" failed: b c',
+    '"docker a" failed: ended with 3',
+    '"docker a" failed: unreadable; b c',
+    '"docker a" failed: ended with 3',
+    '"docker ok" failed: unreadable',
+  ]);
+});

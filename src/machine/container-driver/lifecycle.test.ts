@@ -1,8 +1,11 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
 import { dirname, join } from 'node:path';
+import readline from 'node:readline/promises';
 import { buffer } from 'node:stream/consumers';
 import { expect, test } from 'vitest';
 import { fakeEngine } from '../../../test/support/fake-engine.ts';
+import { replace } from '../../../test/support/fake-host.ts';
 import { checkLine } from '../../../test/support/transcript.ts';
 import { FakeClock } from '../../lib/async/clock.ts';
 import { packFiles } from '../../lib/fs/tar-tree.ts';
@@ -170,4 +173,13 @@ test('a named cluster keeps its name and ports until it is reset', async () => {
   answers.pop();
   await reset(cluster(), CONFIRMED, progress);
   expect(readdirSync(dirname(defaultDataDir))).toEqual([]);
+});
+
+test('a reset that is declined changes nothing', async () => {
+  const { start, told, cluster, progress } = fakeEngine();
+  await start();
+  replace(process.stdin, 'isTTY', true);
+  replace(readline, 'createInterface', () => ({ question: async () => 'n', close() {} }));
+  syncBuiltinESMExports();
+  expect(await told(reset(cluster(), { ...CONFIRMED, confirmed: false }, progress))).toBe('Nothing was changed.');
 });

@@ -37,3 +37,36 @@ it("leaves loopback only for Compose's ports, and not in a cluster of an earlier
   expect(addresses(true)).toEqual(['loopback', '0.0.0.0', 'loopback', 'loopback']);
   expect(addresses()).toEqual(['loopback', 'loopback', 'loopback', 'loopback']);
 });
+
+it("lists each port once with its first owner, in order, and none of a finished pod or a Service's own address", () => {
+  const port = (number: number, protocol: 'TCP' | 'UDP', nodePort?: number) => ({
+    port: number,
+    protocol,
+    nodePort,
+    targetPort: 1,
+  });
+  const services = [
+    makeService('lb', { type: 'LoadBalancer', ports: [port(53, 'UDP'), port(53, 'TCP')] }),
+    makeService('np', { type: 'NodePort', ports: [port(1, 'TCP', 53), port(2, 'TCP', 7)] }),
+  ];
+  const finished = (['Succeeded', 'Failed'] as const).map((phase) => ({ ...pod('skiff'), status: { phase } }));
+  const found = localhostPorts(services, finished, undefined, { hostname: 'skiff' });
+  expect(found.map(({ port, protocol, owner }) => `${port} ${protocol} ${owner}`)).toEqual([
+    '7 TCP Service default/np',
+    '53 TCP Service default/lb',
+    '53 UDP Service default/lb',
+  ]);
+});
+
+it.each([
+  [undefined, '0.0.0.0'],
+  ['::', '0.0.0.0'],
+  ['192.0.2.7', '192.0.2.7'],
+])("Compose's host port on %s listens on %s", (hostIP, listenOn) => {
+  const { metadata, spec, status } = pod('skiff', hostIP);
+  const labelled = { ...metadata, labels: { [COMPOSE_PROJECT_LABEL]: 'p' } };
+  const sidecar = { metadata: labelled, spec: { ...spec, containers: [], initContainers: spec.containers }, status };
+  expect(
+    localhostPorts([], [{ ...pod('skiff'), ...sidecar }], undefined, { hostname: 'skiff', opensComposePorts: true }),
+  ).toMatchObject([{ port: 8080, listenOn }]);
+});

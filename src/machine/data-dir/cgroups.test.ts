@@ -1,10 +1,12 @@
 import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
+import { FakeHost, replace } from '../../../test/support/fake-host.ts';
 import { startInContainer } from '../../../test/support/hosts/container-process.ts';
 import { unmet, whyNoNamespaces } from '../../../test/support/hosts/requirements.ts';
 import { parentOf } from '../../lib/process/process-view.ts';
-import { cgroupName, claimCgroup, podProcesses, removeCgroups } from './cgroups.ts';
+import { slicePath, TransientUnits } from '../../node/dataplane/systemd.ts';
+import { cgroupName, claimCgroup, podProcesses, removeCgroups, stopSlices } from './cgroups.ts';
 import { listTree, scratchDir } from './files.testing.ts';
 import { claimRunDir } from './run-dir.ts';
 
@@ -49,4 +51,19 @@ it.skipIf(unmet(whyNoNamespaces()))("leaves a container's pods alone, and avoids
   mkdirSync(join(unmarked, 'pids/skiff/kubepods'), { recursive: true });
   writeFileSync(join(unmarked, 'pids/skiff/kubepods/cgroup.procs'), `${foreign}\n`);
   expect(cgroupName(startNode(unmarked).paths, unmarked)).not.toBe('skiff');
+});
+
+it.each([
+  [[], []],
+  [['kubepods'], ['a-kubepods.slice', 'a.slice']],
+  [['kubepods', 'other'], ['a-kubepods.slice']],
+  [['other'], []],
+])('of the slices %j, stops %j', async (slices, stopped) => {
+  const { paths, log } = new FakeHost();
+  for (const name of slices) mkdirSync(`/sys/fs/cgroup${slicePath(`/a/${name}`)}`, { recursive: true });
+  replace(TransientUnits.prototype, 'stop', async (unit: string) => {
+    log.add(unit);
+    rmSync(`/sys/fs/cgroup/a.slice/${unit}`, { recursive: true, force: true });
+  });
+  expect(await log.of(stopSlices({ ...paths, instance: 'a' }))).toBe(stopped.join('\n'));
 });

@@ -46,3 +46,16 @@ it("keeps the user's own symlink", () => {
   releaseName(claim(disk));
   expect(existsSync(`${base}-b`)).toBe(true);
 });
+
+it('gives the default cluster no link, and refuses the name of a deleted cluster', () => {
+  const [gone, other] = [join(dir, 'gone'), join(dir, 'other')];
+  expect([selectDataDir(undefined, undefined, base), selectDataDir('b', gone, base)]).toEqual([base, gone]);
+  expect(() => selectDataDir('default', gone, base)).toThrow('omit --data-dir');
+  claimName(claim(gone), 'default', base);
+  expect(existsSync(base)).toBe(false);
+  claimName(claim(gone), 'b', base);
+  expect(selectDataDir('b', gone, base)).toBe(gone);
+  releaseName({ ...claim(gone), dataDir: other });
+  rmSync(gone, { recursive: true });
+  expect(() => claimName(claim(other), 'b', base)).toThrow('Delete the symlink');
+});

@@ -1,6 +1,8 @@
+import childProcess from 'node:child_process';
 import { renameSync } from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
 import { expect, test } from 'vitest';
-import { FakeHost } from '../../../test/support/fake-host.ts';
+import { FakeHost, replace } from '../../../test/support/fake-host.ts';
 import { isLocked, withLock } from './lock.ts';
 
 test.each([
@@ -23,4 +25,16 @@ test.each([
     expect.stringMatching(done),
     '',
   ]);
+});
+
+test('only macOS does without flock', async () => {
+  const host = new FakeHost();
+  const { dataDir } = host.setUp().paths;
+  replace(childProcess, 'spawn', () => {
+    throw Object.assign(new Error('missing'), { code: 'ENOENT' });
+  });
+  syncBuiltinESMExports();
+  await expect(isLocked(dataDir)).rejects.toThrow('Install util-linux');
+  replace(process, 'platform', 'darwin');
+  expect(await isLocked(dataDir)).toBe(false);
 });

@@ -15,6 +15,7 @@ import { rotateCertificates } from '../pki/certs.ts';
 import { removeCgroups } from './cgroups.ts';
 import { listTree, scratchDir, writeFiles } from './files.testing.ts';
 import { claimDataDir, findOwnership } from './ownership.ts';
+import { writeOwnership } from './ownership-record.ts';
 import { clusterPaths } from './paths.ts';
 import { claimRunDir } from './run-dir.ts';
 
@@ -248,4 +249,12 @@ it.each([
   const dir = scratchDirectory();
   writeFiles(dir, [file], '"--simulated-nodes');
   expect(() => claimDataDir(clusterPaths(dir), writer)).toThrow(error);
+});
+
+it('a copy of a data directory spares the same files, and owns nothing outside it', () => {
+  const [original, copy] = [scratchDir(), clusterPaths(scratchDir())];
+  const record = { ...claimDataDir(clusterPaths(original)), keptVolumes: ['v'] };
+  writeOwnership({ ...record, name: 'b', nameLink: '/link', createdParents: ['/parent'] });
+  cpSync(original, copy.dataDir, { recursive: true });
+  expect(findOwnership(copy)).toEqual({ ...record, dataDir: copy.dataDir, clusterId: copy.clusterId });
 });

@@ -9,7 +9,7 @@ import { exemptNodes, proxyVariables } from '../../lib/net/proxy/current.ts';
 import { SettingValues } from '../settings/values.ts';
 import { readIfPresent } from './files.ts';
 import { applyProxySettings, proxyFiles, storeProxySettings } from './proxy.ts';
-import { clusterExceptions, followNodeAddresses } from './proxy-exceptions.ts';
+import { clusterExceptions, exemptCluster, followNodeAddresses } from './proxy-exceptions.ts';
 import { defaultSettings } from './settings.ts';
 
 test("the nodes' addresses bypass the proxy, and are recorded for the next start", async () => {
@@ -35,9 +35,17 @@ test("the nodes' addresses bypass the proxy, and are recorded for the next start
       },
     });
   expect(await exceptions()).toContain('198.51.100.2');
+  await client.resource(nodes).updateStatus({
+    ...(await client.resource(nodes).get('', '2')),
+    status: { addresses: [{ type: 'InternalIP', address: '198.51.100.3' }] },
+  });
+  expect((await exceptions())?.filter((one) => one.startsWith('198'))).toEqual(['198.51.100.1', '198.51.100.3']);
   await client.resource(nodes).delete('', '2');
   await settle();
   expect(readIfPresent(proxyFiles(dataDir).nodes)).toBe('198.51.100.1');
+  exemptNodes([]);
+  exemptCluster(dataDir);
+  expect(await exceptions()).toEqual(expect.arrayContaining(['.cluster.local', '10.244.0.0/16', '198.51.100.1']));
 });
 
 test("the cluster's names and ranges bypass it, and the machine's addresses outside them", () => {

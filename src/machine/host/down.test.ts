@@ -7,6 +7,7 @@ import { claimCgroup } from '../data-dir/cgroups.ts';
 import { listTree } from '../data-dir/files.testing.ts';
 import { markerOf } from '../data-dir/mount-points.ts';
 import { claimDataDir } from '../data-dir/ownership.ts';
+import { ownershipFileName, readOwnership } from '../data-dir/ownership-record.ts';
 import { claimRunDir } from '../data-dir/run-dir.ts';
 import { markWorkerDir } from '../data-dir/worker-dirs.ts';
 import { writeLaunch } from '../supervisor/launch-record.ts';
@@ -152,5 +153,18 @@ test('new pods need neither a stop of the server nor a new bridge', async () => 
     '> stop agent',
     [],
     ['owner.json', 'server.pid', 'server.pid.command'],
+  ]);
+});
+
+test("an agent's machine stops no server, and one without a record gets it before the teardown", async () => {
+  const { host, paths, stop } = setUp();
+  claimDataDir(paths, 'agent');
+  writeLaunch(paths.dataDir, 'agent', { args: [], cwd: '/' });
+  await host.start('server', 'agent');
+  rmSync(join(paths.dataDir, ownershipFileName));
+  mkdirSync(join(paths.agentDir, 'kubelet'));
+  expect([await stop(), readOwnership(paths.dataDir)?.clusterId]).toEqual([
+    '> stop agent\nStopped; the data is kept. To start again: skiff up',
+    paths.clusterId,
   ]);
 });

@@ -3,12 +3,18 @@ import { expect, test } from 'vitest';
 import { TestDataDir } from '../../../test/support/backup-fixture.ts';
 import { downgradeToFormat1 } from '../../control-plane/store/lmdb/fixtures.testing.ts';
 import { LmdbStore } from '../../control-plane/store/lmdb/lmdb-store.ts';
-import { realClock } from '../../lib/async/clock.ts';
+import { MemoryStore } from '../../control-plane/store/memory.ts';
+import { FakeClock, realClock } from '../../lib/async/clock.ts';
 import { ConfigurationError } from '../../lib/errors/configuration-error.ts';
 import { silent } from '../../lib/log.ts';
+import { scratchDir } from '../data-dir/files.testing.ts';
 import { claimDataDir } from '../data-dir/ownership.ts';
+import { clusterPaths } from '../data-dir/paths.ts';
 import { finishRotation, requestRotation } from '../pki/ca.ts';
 import { ensureCertificates } from '../pki/certificates.ts';
+import { RESTORE_MARKER } from './keys.ts';
+import { checkDriver, checkStore } from './state-check.ts';
+import { writeStoreRecord } from './store-record.ts';
 
 const remove =
   (...names: string[]) =>
@@ -85,4 +91,16 @@ test('a migration first saves a backup and the old file', async () => {
   const target = new TestDataDir();
   await target.restore(dir.path('rollback/pre-migration-3/backup.tar.gz'));
   expect(await target.values()).toEqual(values);
+});
+
+test('a cluster in etcd starts neither without its flags, nor on an empty or half-restored etcd', async () => {
+  const [paths, store] = [clusterPaths(scratchDir()), new MemoryStore({ clock: new FakeClock() })];
+  const flags = { etcdServers: ['e'], etcdPrefix: '', etcdCafile: '/x/../ca' };
+  await checkStore(store, flags, paths);
+  writeStoreRecord(paths.dataDir, flags);
+  checkDriver(flags, paths);
+  expect(() => checkDriver({}, paths)).toThrow('start it with --etcd-servers=e --etcd-prefix= --etcd-cafile=/ca.');
+  await expect(checkStore(store, flags, paths)).rejects.toThrow(/^etcd at e has no objects.* Check --etcd-servers/);
+  await store.txn([{ type: 'put', key: RESTORE_MARKER, value: Buffer.from('x') }]);
+  await expect(checkStore(store, flags, paths)).rejects.toThrow('a restore into etcd at e is running');
 });

@@ -60,7 +60,7 @@ test('says why the images cannot be reached, and saves one', async () => {
 });
 
 test('an image is removed from all nodes or none, and from a stopped one at its start', async () => {
-  const { host, paths, use, workers, state, told } = setUp({
+  const { host, paths, use, workers, state, told, answers } = setUp({
     ...ONE_WORKER,
     workers: [...ONE_WORKER.workers, { name: 'off', index: 3 }],
   });
@@ -73,10 +73,28 @@ test('an image is removed from all nodes or none, and from a stopped one at its 
       expect(await images.list()).toMatchObject([{ nodes: ['a', 'w'] }]);
       await expect(images.remove('other', false)).rejects.toThrow('no node has it');
       await expect(images.remove('app', false)).rejects.toBeInstanceOf(ImageInUseError);
+      answers.push([/content get sha256:1$/, '{"os":"linux"}']);
+      expect(await images.configuration('sha256:1')).toEqual({ os: 'linux' });
       expect(await images.remove('app', true)).toEqual([APP]);
     }),
   ).toBe('> remove on a\n> remove on w');
   expect(pending()).toEqual([[], [APP]]);
   state.holders = ['w'];
   expect([await told(syncImages(paths, stopped.paths)), pending()]).toEqual(['> remove on w', [[], []]]);
+});
+
+test.each([
+  ['sha256:2', true],
+  ['sha256:moved', false],
+])("a worker gets a registry's tag from the first node only if it was loaded as %s: %s", async (label, isCopied) => {
+  const { paths, workers, onNode, answers, told } = setUp(ONE_WORKER);
+  const image = { id: 'sha256:1', repoTags: [APP], repoDigests: ['docker.io/library/app@sha256:2'], size: '1' };
+  onNode('listImages', (name) => (name === 'a' ? [image] : []));
+  replace(ImageStore.prototype, 'list', async () => [
+    { name: APP, labels: { [LOADED_LABEL]: label }, target: { digest: 'sha256:2' } },
+  ]);
+  answers.push([/images export - docker.io\/library\/app:latest$/, new Error('exporting')], [/--version/, 'ctr 1.7.0']);
+  expect(await told(syncImages(paths, workers[0]?.paths ?? expect.unreachable()))).toBe(
+    isCopied ? 'Error: exporting' : '',
+  );
 });

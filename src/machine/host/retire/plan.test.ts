@@ -2,7 +2,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { type TestCluster, testCluster } from '../../../../test/support/controller-cluster.ts';
 import { MACHINE_ANNOTATION } from '../../../kube/api/contracts/machine-annotation.ts';
 import { type Node, nodes, type Pod, persistentvolumes, pods } from '../../../kube/api/core/v1.gen.ts';
-import { confiningNode, nodesOfMachine, objections, type RetireFlags } from './plan.ts';
+import { confiningNode, listed, nodesOfMachine, objections, type RetireFlags } from './plan.ts';
 
 let cluster: TestCluster;
 let anyNode: Node;
@@ -83,4 +83,30 @@ test.each([
     },
   });
   expect(confiningNode(volume, [node('pi')])).toBe(expected);
+});
+
+test('the advice prefers a node that takes pods, and a pod that is ending needs no flag', () => {
+  const withSpec = (name: string, spec: Node['spec']) => ({ ...node(name), spec });
+  const others = [
+    withSpec('cordoned', { unschedulable: true }),
+    withSpec('tainted', { taints: [{ key: 'k', effect: 'NoSchedule' }] }),
+    withSpec('soft', { taints: [{ key: 'k', effect: 'PreferNoSchedule' }] }),
+  ];
+  const bare = pod(undefined, true);
+  const pods: Pod[] = [
+    { ...bare, status: { phase: 'Succeeded' } },
+    { ...bare, metadata: { ...bare.metadata, deletionTimestamp: 'now' } },
+  ];
+  const volumes = [{ title: 'v', node: 'pi', isMovable: false }];
+  const refusals = (others: Node[]) =>
+    objections({ pods, volumes, others }, { drain: true, moveVolumesTo: 'x' }, String);
+  const stranded = expect.stringMatching(/^Only this machine.*cannot start\.$/s);
+  expect([refusals(others), refusals([])]).toEqual([
+    [expect.stringMatching(/: soft, tainted\.$/), stranded],
+    [expect.stringMatching(/: there is none\.$/), stranded],
+  ]);
+  expect([50, 52].map((count) => listed(Array(count).fill('x')).split('\n  ').slice(50))).toEqual([
+    ['x'],
+    ['x', 'and 2 more'],
+  ]);
 });

@@ -1,7 +1,9 @@
 import { expect, test } from 'vitest';
+import { memoryCluster } from '../../../../test/support/served-cluster.ts';
+import { nodes } from '../../../kube/api/core/v1.gen.ts';
 import { commandFor } from '../../data-dir/invocation.ts';
 import { clusterPaths } from '../../data-dir/paths.ts';
-import { commandLine } from './report.ts';
+import { commandLine, describeServerRetirement } from './report.ts';
 
 test('the command that continues a retirement repeats its flags', () => {
   const paths = clusterPaths();
@@ -23,4 +25,16 @@ test('the command that continues a retirement repeats its flags', () => {
       'node retire b --no-drain --move-volumes-to c --abandon-volumes --delete-emptydir-data --force --yes --keep-previous-keys --lock-out-stale-nodes',
     ),
   );
+});
+
+test('the question about a server names its worker nodes', async () => {
+  const { client, addNode } = await memoryCluster();
+  for (const name of ['b', 'w']) await addNode(name);
+  const { items } = await client.resource(nodes).list('');
+  const about = (count: number) =>
+    describeServerRetirement(clusterPaths('/d'), items.slice(0, count), 'b').match(/Its worker.*|If you run etcd/g);
+  expect([about(1), about(2)]).toEqual([
+    ['If you run etcd'],
+    ['Its worker nodes are retired with it: w.', 'If you run etcd'],
+  ]);
 });

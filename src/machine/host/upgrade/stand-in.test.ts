@@ -6,9 +6,9 @@ import { leases } from '../../../kube/api/coordination/v1.gen.ts';
 import { formatMicroTime } from '../../../kube/schema/scalars/time.ts';
 import { FakeClock, realClock } from '../../../lib/async/clock.ts';
 import { skiffBuild } from '../../../lib/version.ts';
-import { writeFiles } from '../../data-dir/files.testing.ts';
+import { scratchDir, writeFiles } from '../../data-dir/files.testing.ts';
 import { launchOf } from '../../supervisor/installation.ts';
-import { startStandIn } from './stand-in.ts';
+import { resolvConfOf, startStandIn } from './stand-in.ts';
 
 test("renews a Lease that the agent has missed, and warns if it cannot take the agent's DNS", async () => {
   const { host, paths, installation, progress, client, told } = await runningMachine();
@@ -37,4 +37,15 @@ test("renews a Lease that the agent has missed, and warns if it cannot take the 
     .poll(async () => (await api.get('kube-node-lease', 'a')).spec.renewTime)
     .toBe(formatMicroTime(renewed + 10_000));
   expect(standIn.renewedAt).toBe(renewed + 10_000);
+});
+
+test("its DNS server asks the resolvers of the agent's flag, or else of its kubelet configuration", () => {
+  const cwd = scratchDir();
+  writeFiles(
+    cwd,
+    ['k.yaml'],
+    '{apiVersion: kubelet.config.k8s.io/v1beta1, kind: KubeletConfiguration, resolvConf: /own}',
+  );
+  const given = [[], ['--kubelet-config=k.yaml'], ['--kubelet-config=k.yaml', '--resolv-conf=r']];
+  expect(given.map((args) => resolvConfOf({ args, cwd }))).toEqual([undefined, '/own', `${cwd}/r`]);
 });

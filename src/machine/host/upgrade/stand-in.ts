@@ -157,7 +157,7 @@ function dnsPart({ paths, nodeName, launch }: Agent, address: string, podNetwork
   return part;
 }
 
-function resolvConfOf({ args, cwd }: Launch): string | undefined {
+export function resolvConfOf({ args, cwd }: Launch): string | undefined {
   const path = (name: FlagName) => {
     const value = SettingValues.fromArgs(args).get(name);
     return value && resolve(cwd, value);
