@@ -59,11 +59,13 @@ async function fileFaults(host: Host): Promise<Fault[]> {
 }
 
 const PROCESS_KINDS = /(?:restart-loop|watchdog|supervisor|skiff-node)|\b(?:server|agent)\b(?!\/)/g;
+const MIN_AGE_SECONDS = 3;
 
 /** Those of the application are not Skiff's, and those that last a moment are gone before the signal. */
 async function processFaults(host: Host): Promise<Fault[]> {
-  const lines = (await host.sh('ps -wwe -o pid=,comm=,args=')).split('\n').flatMap((line) => {
-    const [, pid = '', program = '', args = ''] = /^ *(\d+) (\S+) +(.*)/.exec(line) ?? [];
+  const lines = (await host.sh('ps -wwe -o etimes=,pid=,comm=,args=')).split('\n').flatMap((line) => {
+    const [, age, pid = '', program = '', args = ''] = /^ *(\d+) +(\d+) (\S+) +(.*)/.exec(line) ?? [];
+    if (Number(age) < MIN_AGE_SECONDS) return [];
     if (/^(bash|cat|ps|sleep|httpd|runc.*)$/.test(program) || args.includes('httpd')) return [];
     const roles = /^(sh|node|MainThread|skiff)/.test(program) ? [...new Set(args.match(PROCESS_KINDS))] : [];
     return { pid, kind: [...new Set([program.replace('MainThread', 'node'), ...roles])].join(' ') };

@@ -18,6 +18,9 @@ if (!(shard >= 1 && shard <= shards)) throw new Error('--shard must be N/M, such
 const only = new RegExp(values.only);
 /** A group that takes longer is tried fault by fault. */
 const GROUP_MS = 75_000;
+const EVIDENCE = `set +e; { skiff status; kubectl get pods; tail -n25 /var/lib/skiff/{logs/{server,agent},containerd/containerd}.log; } 2>&1 |
+  cut -c-500 | sed 's/^/          | /'`;
+const isFailure = (verdict: string) => verdict === verdict.toUpperCase();
 
 type Role = 'server' | 'agent';
 let cluster = await startCluster();
@@ -71,8 +74,10 @@ async function attempt(role: Role, names: readonly string[]): Promise<void> {
   const seconds = Math.round((performance.now() - startedAt) / 1000);
   if (outcome)
     for (const { name } of faults) record(outcome.verdict, `${role}: ${name} (${seconds} s)`, outcome.detail);
+  if (outcome && isFailure(outcome.verdict)) console.log((await cluster[role].attempt(EVIDENCE)).stdout);
   for (const { undo } of faults) await cluster[role].attempt('bash', undo ?? '');
-  const isUsable = first.undo && (outcome?.verdict === 'healed' || (await trial.recovers(0).catch(() => false)));
+  const isIntact = outcome?.verdict === 'healed' || outcome?.verdict === 'put back';
+  const isUsable = first.undo && (isIntact || (await trial.recovers(0).catch(() => false)));
   if (!isUsable) await renew();
   if (!outcome) for (const { name } of faults) await attempt(role, [name]);
 }
@@ -89,7 +94,7 @@ try {
 } finally {
   await cluster[Symbol.asyncDispose]();
 }
-const failed = verdicts.filter((verdict) => verdict === verdict.toUpperCase()).length;
+const failed = verdicts.filter(isFailure).length;
 const absent = verdicts.filter((verdict) => verdict === 'absent').length;
 console.log(`${verdicts.length - failed - absent} passed, ${failed} failed, ${absent} skipped`);
 process.exitCode = failed > 0 ? 1 : 0;

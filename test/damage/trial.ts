@@ -25,38 +25,45 @@ const commandsIn = (advice: string): string[] =>
 export class Trial {
   readonly #cluster: DamageCluster;
   readonly #machine: Machine;
+  /** What `status` said last. */
+  #advice: string | undefined;
 
   constructor(cluster: DamageCluster, machine: Machine) {
     this.#cluster = cluster;
     this.#machine = machine;
   }
 
-  /** Whether the application works and `status` passes within that time. */
+  /** Whether `status` passes and the application works within that time. */
   async recovers(withinMs: number): Promise<boolean> {
     for (const deadline = performance.now() + withinMs; ; await sleep(PAUSE_MS)) {
       const isLast = performance.now() + PAUSE_MS > deadline;
-      if (!(await this.#failure()) && !(await this.#complaint())) return true;
+      // In this order, since a failing application takes long to time out.
+      this.#advice = await this.#complaint();
+      if (!this.#advice && !(await this.#failure())) return true;
       if (isLast) return false;
     }
   }
 
   async judge(fault: Fault): Promise<Outcome> {
+    const deadline = performance.now() + HEAL_MS;
     if (await this.recovers(0)) return { verdict: 'healed', detail: '' };
-    const early = (await this.#complaint()) ?? '';
+    const early = this.#advice ?? '';
     const isNamed = (advice: string) => fault.clues.some((clue) => advice.includes(clue));
     // A message that names the damage need not be waited out.
-    if (!isNamed(early) && (await this.recovers(HEAL_MS - PAUSE_MS))) return { verdict: 'healed', detail: early };
-    const failure = await this.#failure();
-    if (failure && !(await complaintOf(this.#cluster.server)) && (await this.#failure()))
-      return { verdict: 'GREEN', detail: failure };
-    const advice = await this.#complaint();
-    if (!advice) return { verdict: 'healed', detail: early };
+    if (!isNamed(early) && (await this.recovers(deadline - performance.now())))
+      return { verdict: 'healed', detail: early };
+    const advice = this.#advice;
+    // The status on the server must also know of a joined node's fault.
+    if (!advice || !(await complaintOf(this.#cluster.server))) {
+      const failure = await this.#failure();
+      if (failure && !(await complaintOf(this.#cluster.server))) return { verdict: 'GREEN', detail: failure };
+      if (!advice) return { verdict: 'NO REMEDY', detail: failure ?? 'the application took over two minutes' };
+    }
     const commands = commandsIn(advice);
-    if (commands.length === 0 && !isNamed(advice))
-      return { verdict: 'NO REMEDY', detail: `${advice}\n${failure ?? ''}` };
+    if (commands.length === 0 && !isNamed(advice)) return { verdict: 'NO REMEDY', detail: advice };
     const said = commands.length > 0 ? await this.#paste(commands) : await this.#machine.sh('bash', fault.undo);
     if (await this.recovers(HEAL_MS)) return { verdict: commands.length > 0 ? 'repaired' : 'put back', detail: advice };
-    return { verdict: 'NO REMEDY', detail: [advice, said, await this.#complaint(), await this.#failure()].join('\n') };
+    return { verdict: 'NO REMEDY', detail: [advice, said, this.#advice ?? (await this.#failure())].join('\n') };
   }
 
   async #paste(commands: readonly string[]): Promise<string> {
