@@ -27,6 +27,19 @@ describe.skipIf(unmet(whyNoProgram('setpriv')))('startMonitor', () => {
     expect(clock.pending).toBe(0);
   });
 
+  test('resumes a program that a signal has stopped', async () => {
+    const line = Promise.withResolvers();
+    const monitor = startMonitor({
+      command: ['sh', '-c', 'kill -STOP $$; kill -STOP $$; echo resumed'],
+      onLine: line.resolve,
+      onRestart: () => {},
+      clock: new FakeClock(),
+      log: silent,
+    });
+    expect(await line.promise).toBe('resumed');
+    await monitor.stop();
+  });
+
   test('the program does not outlive a parent killed with SIGKILL', async () => {
     const program = `import(process.argv[1]).then(({ startMonitor }) =>
       startMonitor({ command: ['sh', '-c', 'echo $$; exec sleep 60'], onLine: console.log }))`;

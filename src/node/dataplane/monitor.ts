@@ -1,6 +1,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import type { Clock, Timer } from '../../lib/async/clock.ts';
 import type { Logger } from '../../lib/log.ts';
+import { keepAwake } from '../../lib/process/keep-awake.ts';
 import { systemEnv } from '../../lib/process/run.ts';
 
 export interface MonitorOptions {
@@ -32,6 +33,7 @@ export function startMonitor({ command, onLine, onRestart, clock, log }: Monitor
       stdio: ['ignore', 'pipe', 'ignore'],
       env: systemEnv(),
     });
+    keepAwake(child);
     let partial = '';
     let received = 0;
     child.stdout?.setEncoding('latin1').on('data', (chunk: string) => {

@@ -3,6 +3,7 @@ import type { Running } from '../../../kube/component-base/component.ts';
 import { realClock } from '../../../lib/async/clock.ts';
 import type { Logger } from '../../../lib/log.ts';
 import { HANG_LIMIT_MS } from '../../../lib/process/hang-detector.ts';
+import { keepAwake } from '../../../lib/process/keep-awake.ts';
 import { killAll } from '../../../lib/process/kill-all.ts';
 import type { Component } from '../../settings/model/flags.ts';
 import { processStates } from './marker.ts';
@@ -52,6 +53,7 @@ export function startWatchdog(options: WatchdogOptions): Running {
       detached: true,
       stdio: ['ignore', 'pipe', 'ignore', process.stderr.fd],
     });
+    keepAwake(child);
     child.on('error', (error) =>
       log.warn({ err: error }, `no watchdog runs; a hung ${component} will not be restarted`),
     );
