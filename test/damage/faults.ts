@@ -19,6 +19,8 @@ const LIST_FILES = `find /var/lib/skiff /run/skiff /var/lib/skiff/agent/kubelet/
   \\( -path /var/lib/skiff/volumes -o -name '*~local-volume' \\) -prune -o ! -type d ! -fstype nsfs \\( -fstype ext4 -o -fstype tmpfs \\) -printf '%y %p\\n' || true`;
 /** A pod may edit these, so their content is its own. */
 const POD_WRITABLE = /etc-hosts$|\/sandboxes\//;
+/** Nothing can rebuild the store, so its faults begin with a backup. */
+export const BACKUP_FILE = 'backup.tar.gz';
 const GARBAGE = '{[damaged';
 
 const kindOf = (path: string) =>
@@ -48,9 +50,11 @@ async function fileFaults(host: Host): Promise<Fault[]> {
       return {
         name: `${verb} ${kind}`,
         group: `${verb} ${isDatabase ? kind : (/.*(\/volumes|\/snapshots|\/sandboxes)/.exec(kind)?.[0] ?? kind.split('/').slice(0, -1).slice(0, 6).join('/'))}`,
-        script: each(
-          `[ -e "$f" ] || [ -L "$f" ] || continue; mkdir -p "saved\${f%/*}"; cp -aT --remove-destination "$f" "saved$f"; ${damage}`,
-        ),
+        script:
+          (kind.endsWith('data.mdb') ? `skiff backup create --no-volumes ${BACKUP_FILE}\n` : '') +
+          each(
+            `[ -e "$f" ] || [ -L "$f" ] || continue; mkdir -p "saved\${f%/*}"; cp -aT --remove-destination "$f" "saved$f"; ${damage}`,
+          ),
         ...(!isDatabase && { undo }),
         clues: files,
       };

@@ -5,7 +5,7 @@ import { messageOf } from '../../src/lib/errors/message-of.ts';
 import type { Machine } from '../support/hosts/machines.ts';
 import { DataLoss } from './application.ts';
 import { complaintOf, type DamageCluster } from './cluster.ts';
-import type { Fault } from './faults.ts';
+import { BACKUP_FILE, type Fault } from './faults.ts';
 
 const HEAL_MS = 120_000;
 const PAUSE_MS = 10_000;
@@ -16,11 +16,13 @@ export interface Outcome {
   readonly detail: string;
 }
 
-/** The commands in an advice that change something. */
+/** The commands in an advice that change something. The cluster has no backup repository for "restore --all". */
 const commandsIn = (advice: string): string[] =>
-  (advice.match(/(?<=: )(skiff|kubectl|kill) [^\n]*$|(?<=")(skiff|kubectl|kill) [^"]*(?=")/gm) ?? []).filter(
-    (command) => !/^\w+ (logs|status|explain|get|reset|token)\b|[A-Z]{4,}$/.test(command),
-  );
+  (
+    advice
+      .replaceAll('restore FILE', `restore ${BACKUP_FILE}`)
+      .match(/(?<=: )(skiff|kubectl|kill) [^\n]*$|(?<=")(skiff|kubectl|kill) [^"]*(?=")/gm) ?? []
+  ).filter((command) => !/^\w+ (logs|status|explain|get|reset|token|help|restore --all)\b|[A-Z]{4,}$/.test(command));
 
 export class Trial {
   readonly #cluster: DamageCluster;

@@ -10,7 +10,7 @@ import { isWorkerDir } from '../data-dir/worker-dirs.ts';
 import { checkMember } from '../ha/etcd/exports.ts';
 import { checkManifests } from '../manifests/exports.ts';
 import type { Component } from '../settings/model/flags.ts';
-import { checkState } from '../state-checks/state-health.ts';
+import { checkState, checkStoreFile } from '../state-checks/state-health.ts';
 import { checkQuarantine } from '../supervisor/crash-guard/check.ts';
 import {
   findInstallation,
@@ -86,6 +86,7 @@ export async function status(dataDir: string, checkWorkloads: WorkloadCheck): Pr
     return report('stopped', [
       ...(await checkUpgrade(paths)),
       ...(await checkDamage(installation)),
+      ...checkStoreFile(paths, false),
       failed('cluster', `The cluster in ${paths.dataDir} is stopped.`, `Start it: ${startCommand(installation)}`),
     ]);
   const nodeChecks =
@@ -107,7 +108,7 @@ export async function status(dataDir: string, checkWorkloads: WorkloadCheck): Pr
     simulated ? [] : checkFirewall(paths),
     checkWorkers(paths, tried),
     withOwnDirs.flatMap((node) => checkHiddenHostDirs(node.name, privateDirsOf(node.paths).hidingHosts())),
-    states.server.pid === undefined ? [] : checkState(paths, states.server.pid),
+    states.server.pid === undefined ? checkStoreFile(paths, false) : checkState(paths, states.server.pid),
     states.server.pid === undefined ? [] : checkManifests(paths.manifestsReport),
     states.server.pid === undefined ? [] : checkQuarantine(paths.quarantine),
     checkRegistry(installation.settings, commandFor(paths, 'logs server')),

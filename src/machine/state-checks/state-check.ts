@@ -16,14 +16,17 @@ import { hasObjects, RESTORE_MARKER } from './keys.ts';
 import { type EtcdFlags, usesEtcd } from './open-etcd.ts';
 import { etcdLocationFlags, isInitialized, readStoreRecord } from './store-record.ts';
 
-const remedy = (paths: ClusterPaths): string =>
-  `Restore a backup with "${commandFor(paths, 'restore FILE')}", which loses the writes since. Add --no-volumes to keep the volumes' data. For the cluster's backup repository: "${commandFor(paths, 'restore --all --no-volumes')}". Without a backup, the cluster can only be reset. ${CLUSTER_RESET_COST}`;
+/** For a lost store. The volumes are intact, so they must not go back in time with it. */
+export const storeRemedy = (paths: ClusterPaths, afterwards = ''): string =>
+  `Restore a backup with "${commandFor(paths, 'restore FILE --no-volumes')}", or from the cluster's backup repository with "${commandFor(paths, 'restore --all --no-volumes')}". That loses the changes of objects since, and keeps the volumes' data.${afterwards} Without a backup, the cluster can only be reset. ${CLUSTER_RESET_COST}`;
 
 /** For `.catch()`: makes store damage a permanent error that names the way out. */
 export const explainDamage =
   (paths: ClusterPaths) =>
   (error: unknown): never => {
-    throw error instanceof StoreDamagedError ? new ConfigurationError(`${error.message}. ${remedy(paths)}`) : error;
+    throw error instanceof StoreDamagedError
+      ? new ConfigurationError(`${error.message}. ${storeRemedy(paths)}`)
+      : error;
   };
 
 /** Runs before the store is opened, because opening creates a missing one. */
@@ -46,7 +49,7 @@ export function checkDriver(flags: EtcdFlags, paths: ClusterPaths): void {
   }
   if (existsSync(file) || !isInitialized(paths)) return;
   const hint = recorded ? '' : ' If the cluster is stored in etcd, pass --etcd-servers.';
-  throw new ConfigurationError(`the store file ${file} is missing.${hint} ${remedy(paths)}`);
+  throw new ConfigurationError(`the store file ${file} is missing.${hint} ${storeRemedy(paths)}`);
 }
 
 export async function checkStore(store: Store, flags: EtcdFlags, paths: ClusterPaths): Promise<void> {
@@ -62,7 +65,7 @@ export async function checkStore(store: Store, flags: EtcdFlags, paths: ClusterP
   if (initialized && !populated) {
     const hint = embedded ? '' : ' Check --etcd-servers and --etcd-prefix.';
     throw new ConfigurationError(
-      `${where} has no objects, but ${paths.dataDir} belongs to an existing cluster.${hint} ${remedy(paths)}`,
+      `${where} has no objects, but ${paths.dataDir} belongs to an existing cluster.${hint} ${storeRemedy(paths)}`,
     );
   }
   // A new data directory may open a populated etcd: a further server, or a copy of a Kubernetes cluster.

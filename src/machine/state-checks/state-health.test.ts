@@ -1,8 +1,8 @@
 import { execSync, spawn } from 'node:child_process';
-import { closeSync, copyFileSync, openSync, renameSync, rmSync } from 'node:fs';
+import { closeSync, copyFileSync, openSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { TestDataDir } from '../../../test/support/backup-fixture.ts';
-import { checkState } from './state-health.ts';
+import { checkState, checkStoreFile } from './state-health.ts';
 
 /** A process that has only this file open. The test's own process may also have the stores of other tests. */
 function holderOf(file: string): number {
@@ -45,6 +45,33 @@ describe.runIf(process.platform === 'linux')('under a running server', () => {
     expect(await dir.values()).toMatchObject({
       '/registry/early': '1',
       ...(acknowledged && { '/registry/late': '1' }),
+    });
+  });
+
+  test.each([0, 2 ** 17])('a store file that was overwritten with %i bytes needs a restore', async (bytes) => {
+    const dir = await TestDataDir.create();
+    const file = dir.path('db/data.mdb');
+    const pid = holderOf(file);
+    expect(checkStoreFile(dir.paths, false)).toEqual([]);
+    writeFileSync(file, 'x'.repeat(bytes));
+    const message = expect.stringContaining(`${file} is damaged`);
+    expect(checkState(dir.paths, pid)).toMatchObject({
+      healthy: false,
+      message,
+      remedy: expect.stringMatching(/^Run "skiff down.*"skiff restore FILE --no-volumes.*Then run "skiff up/),
+    });
+    expect(checkStoreFile(dir.paths, false)).toMatchObject([{ message, remedy: expect.stringMatching(/^Restore/) }]);
+  });
+
+  test('a deleted lock file is reported', async () => {
+    const dir = await TestDataDir.create();
+    const file = dir.path('db/lock.mdb');
+    const pid = holderOf(file);
+    expect(checkState(dir.paths, pid).healthy).toBe(true);
+    rmSync(file);
+    expect(checkState(dir.paths, pid)).toMatchObject({
+      message: expect.stringContaining(`${file} was deleted`),
+      remedy: expect.stringMatching(`: kill -KILL ${pid}$`),
     });
   });
 

@@ -1,21 +1,25 @@
 // A running server works from open files and keys in memory, so it does not notice when they are lost on disk.
 
 import { readdirSync, readlinkSync, statSync } from 'node:fs';
-import { dataFile } from '../../control-plane/store/lmdb/environment.ts';
+import { basename } from 'node:path';
+import { StoreDamagedError } from '../../control-plane/store/lmdb/checksum.ts';
+import { dataFile, lockFile } from '../../control-plane/store/lmdb/environment.ts';
+import { verifyFileIfIdle } from '../../control-plane/store/lmdb/verify.ts';
 import type { CheckResult } from '../../lib/check-result.ts';
 import { unlessErrno } from '../../lib/errors/errno.ts';
 import { messageOf } from '../../lib/errors/message-of.ts';
-import { shellQuote } from '../data-dir/invocation.ts';
+import { commandFor, shellQuote } from '../data-dir/invocation.ts';
 import type { ClusterPaths } from '../data-dir/paths.ts';
 import { pkiReader } from '../pki/key-pairs.ts';
 import { checkPki } from '../pki/pki-check.ts';
+import { storeRemedy } from './state-check.ts';
 
 const name = 'state';
 
 /** For `skiff status`: whether the next start would find the store and keys that the server process `pid` is using. */
 export function checkState(paths: ClusterPaths, pid: number): CheckResult {
   const file = dataFile(paths.database);
-  const descriptor = detachedStore(file, pid);
+  const descriptor = detachedFile(file, pid);
   if (descriptor) {
     // A file that took its place may be another cluster's store.
     const copy = `install -D --backup=numbered -m 600 ${descriptor} ${shellQuote(file)}`;
@@ -26,16 +30,40 @@ export function checkState(paths: ClusterPaths, pid: number): CheckResult {
       remedy: `Do not stop the server before you recover the file: kill -STOP ${pid} && ${copy} && kill -KILL ${pid}`,
     };
   }
+  const [damage] = checkStoreFile(paths, true);
+  if (damage) return damage;
   try {
     checkPki(paths.certificates, pkiReader(paths.certificates));
   } catch (error) {
     return { name, healthy: false, message: messageOf(error), remedy: 'Repair it now: the next start will fail.' };
   }
+  const lock = lockFile(paths.database);
+  if (detachedFile(lock, pid))
+    return {
+      name,
+      healthy: false,
+      message: `${lock} was deleted or replaced, so a backup cannot read the store safely beside the server`,
+      remedy: `End the server, which makes the file when it starts again. No write is lost: kill -KILL ${pid}`,
+    };
   return { name, healthy: true, message: 'store and keys are in place' };
 }
 
-/** The /proc path of a store file that the process has open, unless that is still `file`. */
-function detachedStore(file: string, pid: number): string | undefined {
+/** Empty unless the embedded store's file is damaged. Only the header is read beside a server, which is changing the rest. */
+export function checkStoreFile(paths: ClusterPaths, isServing: boolean): CheckResult[] {
+  try {
+    verifyFileIfIdle(dataFile(paths.database), isServing ? 'header' : 'full');
+    return [];
+  } catch (error) {
+    // A start explains a file that is missing, closed to this user, or of a later release.
+    if (!(error instanceof StoreDamagedError)) return [];
+    const first = isServing ? `Run "${commandFor(paths, 'down')}". ` : '';
+    const remedy = first + storeRemedy(paths, ` Then run "${commandFor(paths, 'up')}".`);
+    return [{ name, healthy: false, message: error.message, remedy }];
+  }
+}
+
+/** The /proc path of the file of that name that the process has open, unless that is still `file`. */
+function detachedFile(file: string, pid: number): string | undefined {
   const unlessGone = <T>(action: () => T) => unlessErrno(['ENOENT', 'ENOTDIR', 'EACCES'], action);
   const identity = (path: string) => {
     const stats = unlessGone(() => statSync(path, { bigint: true }));
@@ -43,6 +71,6 @@ function detachedStore(file: string, pid: number): string | undefined {
   };
   const open = (unlessGone(() => readdirSync(`/proc/${pid}/fd`)) ?? [])
     .map((fd) => `/proc/${pid}/fd/${fd}`)
-    .filter((path) => /\/data\.mdb[^/]*$/.test(unlessGone(() => readlinkSync(path)) ?? ''));
+    .filter((path) => basename(unlessGone(() => readlinkSync(path)) ?? '').startsWith(basename(file)));
   return open.some((path) => identity(path) === identity(file)) ? undefined : open[0];
 }

@@ -13,8 +13,9 @@ const META_ROW_BYTES = 64;
  * - `full`: every page in use, every checksum and the free list; needed before writing.
  * - `structure`: only what LMDB needs to read without crashing. Rows are still checked when they are read, so a store
  *   whose damage is confined to history or the free list can be backed up.
+ * - `header`: only the header pages and the list of tables, which takes no time.
  */
-export type Depth = 'full' | 'structure';
+export type Depth = 'full' | 'structure' | 'header';
 
 /** Checks a store file without mapping it. Throws StoreDamagedError. The caller must keep writers from reusing pages. */
 export function verifyFile(file: string, depth: Depth): void {
@@ -53,6 +54,7 @@ function readHeader(fd: number): Buffer {
 function verify(file: string, fd: number, depth: Depth): void {
   const pages = new PageReader(file, fd);
   const tables = pages.tables();
+  if (depth === 'header') return;
   // Format 1 created its tables in place, so an interrupted first start left some or all of them, empty.
   if ([...tables.values()].every(({ entries, root }) => entries === 0 && root === -1)) return;
   const table = (name: string): Tree => {

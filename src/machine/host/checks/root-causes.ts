@@ -7,6 +7,7 @@ import type { CheckResult, FailedCheck } from '../../../lib/check-result.ts';
  * the consequence cannot work while the cause lasts, since its remedy is not shown.
  */
 const EFFECTS: readonly (readonly [cause: RegExp, consequences?: RegExp])[] = [
+  [/^state: the store file .* is damaged/, /^(cluster|control plane|writes):|^server: (not running|restarting)/],
   // Its remedy comes too late after a restart, which other remedies ask for.
   [/^state:/],
   [
