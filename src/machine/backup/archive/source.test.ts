@@ -3,14 +3,22 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
+import { text } from 'node:stream/consumers';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { scratchDirectory, TestDataDir } from '../../../../test/support/backup-fixture.ts';
+import { replace } from '../../../../test/support/fake-host.ts';
+import { clusterWith } from '../../../../test/support/restore-fixture.ts';
+import { memoryCluster, volumeNamed } from '../../../../test/support/served-cluster.ts';
 import { aesGcm } from '../../../kube/component-base/ciphers.ts';
+import { messageOf } from '../../../lib/errors/message-of.ts';
 import { VolumeDirectory } from '../../../node/volumes/exports.ts';
+import { NodeVolumes } from '../../../node/volumes/transfer/node-volumes.ts';
 import { SYSTEM_NAMESPACE_KEY } from '../../state-checks/keys.ts';
+import type { Selection } from '../model/request.ts';
 import { fileEntry, readArchive, writeArchive } from './archive.ts';
 import { BackupReader } from './reader.ts';
 import { backupOfFile } from './source.ts';
+import { storedObjects } from './stored-objects.ts';
 
 async function open(file: string) {
   const reader = await BackupReader.open(file);
@@ -47,6 +55,8 @@ test("Secrets open with Skiff's own key, and those with a user's key are refused
   const [secret, key] = [randomBytes(32), '/registry/secrets/shop/own'];
   const dir = await TestDataDir.create({
     [SYSTEM_NAMESPACE_KEY]: '{"metadata":{"name":"kube-system"}}',
+    '/registry/namespaces/closed': 'k8s:enc:aescbc:v1:mine:xxxx',
+    '/registry/persistentvolumeclaims/vault/data': 'k8s:enc:aescbc:v1:mine:xxxx',
     '/registry/secrets/bank/pin': 'k8s:enc:aescbc:v1:mine:xxxx',
   });
   const sealed = aesGcm(secret).encrypt(Buffer.from('{"metadata":{"name":"own"}}'), key);
@@ -61,5 +71,60 @@ test("Secrets open with Skiff's own key, and those with a user's key are refused
   const objectsOf = async (name: string) =>
     Readable.from((await backupOfFile(reader, contents, { namespaces: [name] })).objects()).toArray();
   expect(await objectsOf('shop')).toEqual([{ metadata: { name: 'kube-system' } }, { metadata: { name: 'own' } }]);
+  const count = (selection: Selection) =>
+    Readable.from(storedObjects(reader, contents, selection))
+      .toArray()
+      .then(({ length }) => length, messageOf);
+  const refusal = (key: string) => expect.stringContaining(`${key} is encrypted`);
+  expect([
+    await count({ namespaces: 'all' }),
+    await count({ namespace: 'bank', claim: 'pin' }),
+    await count({ namespace: 'vault', claim: 'data' }),
+    await count({ namespaces: ['closed'] }),
+  ]).toEqual([
+    refusal('namespaces/closed'),
+    2,
+    refusal('persistentvolumeclaims/vault/data'),
+    refusal('namespaces/closed'),
+  ]);
   await expect(objectsOf('bank')).rejects.toThrow('secrets/bank/pin is encrypted with a key that is not in the backup');
+});
+
+test('the streams of format 3 get their claims from the objects, and are torn if a pod used them', async () => {
+  const { store, addVolume, addPod } = await memoryCluster();
+  for (const digit of [1, 2]) await addVolume(volumeNamed(digit), `data-${digit}`, 'b');
+  await addPod('db', 'b', { spec: { volumes: [{ name: 'v', persistentVolumeClaim: { claimName: 'data-1' } }] } });
+  const { items } = await store.range('/registry/', '/registry0');
+  const dir = await TestDataDir.create(Object.fromEntries(items.map(({ key, value }) => [key, value.toString()])));
+  const [objects, file] = [await open(await dir.backup()), join(scratchDirectory(), 'released.tar.gz')];
+  await writeArchive(
+    (chunks) => writeFile(file, chunks),
+    async (add) => {
+      for await (const entry of readArchive(objects.reader.plaintext())) await add(entry);
+      for (const [digit, index, content] of [
+        [1, 0, 'ab'],
+        [1, 1, '\0'],
+        [2, 0, 'c'],
+      ] as const)
+        await add(fileEntry(`streams/b/${volumeNamed(digit)}/${index}`, Buffer.from(content), 0));
+    },
+  );
+  const { reader, contents } = await open(file);
+  const { volumes } = await backupOfFile(reader, contents);
+  const common = { node: 'b', isLocal: false, takenAt: contents.manifest.createdAt };
+  expect(volumes).toMatchObject([
+    { ...common, directory: volumeNamed(1), claim: 'default/data-1', bytes: 2, isConsistent: false },
+    { ...common, directory: volumeNamed(2), claim: 'default/data-2', bytes: 1, isConsistent: true },
+  ]);
+  const [{ running }, sent] = [await clusterWith({}), [] as string[]];
+  replace(
+    NodeVolumes.prototype,
+    'import',
+    async (name: string, data: AsyncIterable<Buffer>, _: unknown, workspace: string) =>
+      sent.push(`${name} ${workspace} ${await text(data)}`),
+  );
+  for (const volume of volumes) await volume.send(running, { node: 'b', directory: 'new', workspace: 'w' });
+  expect([sent, await volumes[0]?.isDamaged()]).toEqual([['new w ab\0', 'new w c'], false]);
+  await expect(BackupReader.open(dir.paths.dataDir)).rejects.toThrow('is not a regular file');
+  await expect(BackupReader.open(`${file}.gone`)).rejects.toThrow('does not exist');
 });

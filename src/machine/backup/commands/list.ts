@@ -44,7 +44,7 @@ export async function listBackups(base: BaseContext, choice: Choice): Promise<Li
   return { json: all, rows: [['ID', 'TIME', 'AGE', 'CLUSTER', 'VOLUMES', 'SIZE', 'STATE'], ...rows], notes: [] };
 }
 
-function stateOf({ gaps, volumes, isDamaged }: Listed): string {
+export function stateOf({ gaps, volumes, isDamaged }: Listed): string {
   const counts = Object.entries({
     'not read': gaps,
     inconsistent: volumes.filter(({ isConsistent }) => !isConsistent).length,
@@ -53,7 +53,7 @@ function stateOf({ gaps, volumes, isDamaged }: Listed): string {
   return [...counts, ...(isDamaged ? ['objects possibly damaged'] : [])].join(', ') || 'complete';
 }
 
-function volumesOf(
+export function volumesOf(
   backup: Pick<Backup, 'leftOut'> & { readonly volumes: readonly VolumeCopy[] },
   own: readonly string[],
   damaged: readonly string[],

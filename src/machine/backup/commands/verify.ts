@@ -7,7 +7,7 @@ import { formatTime } from '../../../kube/schema/scalars/time.ts';
 import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
 import { removeTree } from '../../../lib/fs/remove-tree.ts';
-import { type Backup, describeAge, describeSize, isGood } from '../model/backup.ts';
+import { type Backup, describeAge, describeSize, type VolumeCopy } from '../model/backup.ts';
 import { type BaseContext, withOwnVolumes, withRunningCluster } from '../model/context.ts';
 import { isWrittenBy } from '../repository/catalog.ts';
 import { chooseBackup, openTarget } from '../repository/context.ts';
@@ -58,6 +58,21 @@ export async function verifyBackup(base: BaseContext, choice: Choice, scratchDir
     }
     throw error;
   });
+}
+
+/** The verdict after a trial, in which `failures` were not restored. */
+export function whyNotVerified(
+  { name, gaps, volumes }: Pick<Backup, 'name' | 'gaps'> & { readonly volumes: readonly VolumeCopy[] },
+  failures: readonly string[],
+  isDamaged: boolean,
+): string | undefined {
+  const verdict = isDamaged ? ', and it is damaged' : '';
+  if (failures.length > 0)
+    return `these parts of the backup ${name} were not restored${verdict}:\n  ${failures.join('\n  ')}`;
+  if (gaps > 0) return `what the backup ${name} has can be restored, but it is incomplete`;
+  const torn = volumes.flatMap(({ claim, directory, isConsistent }) => (isConsistent ? [] : claim || directory));
+  if (torn.length === 0) return undefined;
+  return `the backup ${name} can be restored, but these volumes are not crash consistent: ${torn.join(', ')}`;
 }
 
 class Trial {
@@ -126,19 +141,10 @@ class Trial {
   }
 
   async conclude(backup: Backup): Promise<void> {
-    const [{ name, gaps, volumes }, { progress }] = [backup, this.#base];
+    const [{ name, volumes }, { progress }] = [backup, this.#base];
     for (const note of await backup.notes()) progress.say(note);
-    const verdict = this.hasDamagedObjects || this.#damagedVolumes.size > 0 ? ', and it is damaged' : '';
-    if (this.failures.length > 0)
-      throw new Error(
-        `these parts of the backup ${name} were not restored${verdict}:\n  ${this.failures.join('\n  ')}`,
-      );
-    if (gaps > 0) throw new Error(`what the backup ${name} has can be restored, but it is incomplete`);
-    const torn = volumes.flatMap(({ claim, directory, isConsistent }) => (isConsistent ? [] : claim || directory));
-    if (!isGood(backup))
-      throw new Error(
-        `the backup ${name} can be restored, but these volumes are not crash consistent: ${torn.join(', ')}`,
-      );
+    const problem = whyNotVerified(backup, this.failures, this.hasDamagedObjects || this.#damagedVolumes.size > 0);
+    if (problem) throw new Error(problem);
     progress.say(`The backup ${name} can be restored.${volumes.length === 0 ? ' It has no volumes.' : ''}`);
   }
 }

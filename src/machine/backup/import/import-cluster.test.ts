@@ -1,7 +1,9 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { replace } from '../../../../test/support/fake-host.ts';
 import { daemonsets, deployments } from '../../../kube/api/apps/v1.gen.ts';
 import { cronjobs, jobs } from '../../../kube/api/batch/v1.gen.ts';
-import { persistentvolumeclaims, persistentvolumes, pods } from '../../../kube/api/core/v1.gen.ts';
+import { namespaces, persistentvolumeclaims, persistentvolumes, pods } from '../../../kube/api/core/v1.gen.ts';
+import { errors } from '../../../kube/api/machinery/errors.ts';
 import { storageclasses } from '../../../kube/api/storage/v1.gen.ts';
 import { realClock } from '../../../lib/async/clock.ts';
 import { startCluster, type TestCluster } from '../../../testing/cluster/index.ts';
@@ -194,4 +196,12 @@ test.each([
 ])('%s %s %s is part of %s', (apiVersion, kind, name, component) => {
   const spec = { upgrade: { image: 'rancher/k3s-upgrade' } };
   expect(componentOf(asApiObject({ apiVersion, kind, metadata: { name }, spec }))).toBe(component);
+});
+
+test.each([
+  [errors.forbidden(namespaces, 'kube-system', 'no'), 'the source is this cluster'],
+  [new Error('down'), 'cannot read the source at https://127.0.0.1:1: down'],
+])('a source that does not show its ID is told by its address', async (error, message) => {
+  replace(source.client, 'resource', () => ({ get: () => Promise.reject(error) }));
+  await expect(run({ sourceConfig: { server: 'https://127.0.0.1:1' } })).rejects.toThrow(message);
 });

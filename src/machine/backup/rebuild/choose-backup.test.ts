@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { bestFirst } from './choose-backup.ts';
+import { backupAt } from '../repository/catalog.testing.ts';
+import { bestFirst, otherChoices } from './choose-backup.ts';
 
 const volume = { directory: 'a', claim: '', node: '', isLocal: true, snapshot: '', takenAt: '', bytes: 0 };
 const torn = { volumes: [{ ...volume, isConsistent: false }] };
@@ -19,4 +20,26 @@ test.each([
   ["a successor's to its own drill's", [on(9, second), on(8, copy), on(7, second), on(6, copy), on(5)], 1],
 ])('prefers %s', (_, backups, best) => {
   expect(bestFirst(backups)[0]).toBe(backups[best]);
+});
+
+test.each([
+  ['the newest', {}, {}, false, 'new', []],
+  ['the next after an unreadable one', {}, {}, false, 'old', []],
+  [
+    'a consistent one',
+    torn,
+    {},
+    true,
+    'old',
+    ['from new, but some of its volumes are inconsistent. To use it, add --backup new.'],
+  ],
+  ["the original's", copy, {}, true, 'old', ['from new, but another copy of the cluster took it']],
+  ["a successor's", copy, {}, false, 'new', ['the last backup of another one is old, from old.']],
+  ['one of the only successor', copy, copy, false, 'new', []],
+  ["a successor's before its drill's", second, copy, true, 'old', ['from new, but another copy']],
+])('names the other choices beside %s', (_, newer, older, isReordered, id, lines) => {
+  const all = [backupAt('new', newer), backupAt('old', older)] as const;
+  expect([...otherChoices(all, isReordered ? all.toReversed() : all, all[id === 'new' ? 0 : 1])]).toEqual(
+    lines.map((line) => expect.stringContaining(line)),
+  );
 });

@@ -1,5 +1,5 @@
 // Which backup restores a whole cluster if the user names none. No I/O.
-import type { Contents } from '../repository/catalog.ts';
+import { type Catalog, type Contents, isWrittenBy, shortId } from '../repository/catalog.ts';
 
 /** A much older backup is the greater loss, whatever is wrong with the newest. */
 const MAX_SETBACK_MS = 3 * 86_400_000;
@@ -19,4 +19,22 @@ export function bestFirst<T extends Contents>(backups: readonly T[]): T[] {
     volumes.every(({ isConsistent }) => isConsistent) &&
     torn.every(({ directory }) => volumes.some((one) => one.directory === directory));
   return [...new Set([...own.filter(cures), ...own, ...backups])];
+}
+
+/** Names the backups that the user may prefer to `chosen`. `all` come newest first, and `ranked` best first. */
+export function* otherChoices(
+  all: readonly [Catalog, ...Catalog[]],
+  ranked: readonly Catalog[],
+  chosen: Catalog,
+): Generator<string> {
+  const [newest] = all;
+  if (ranked.indexOf(newest) > ranked.indexOf(chosen)) {
+    const why = newest.volumes.some(({ isConsistent }) => !isConsistent)
+      ? 'some of its volumes are inconsistent'
+      : 'another copy of the cluster took it, as in a drill';
+    yield `Warning: the newest backup is from ${newest.startedAt}, but ${why}. To use it, add --backup ${shortId(newest.id)}.`;
+  }
+  const other = chosen.restore && all.find((one) => !isWrittenBy(one, chosen));
+  if (other && other !== newest)
+    yield `A restored cluster took it. If that was a drill, the last backup of another one is ${shortId(other.id)}, from ${other.startedAt}.`;
 }

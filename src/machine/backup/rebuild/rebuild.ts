@@ -6,12 +6,12 @@ import { commandFor, shellQuote } from '../../data-dir/invocation.ts';
 import { isInitialized } from '../../state-checks/store-record.ts';
 import { BackupReader, describeContents } from '../archive/reader.ts';
 import { describeAge, isGood, type VolumePlace } from '../model/backup.ts';
-import { type Catalog, chooseBackups, isWrittenBy, repositoryOf, shortId } from '../repository/catalog.ts';
+import { type Catalog, chooseBackups, repositoryOf, shortId } from '../repository/catalog.ts';
 import { differingFlags } from '../repository/config.ts';
 import { type CommandContext, listCatalogs, storedFlags } from '../repository/context.ts';
 import { withArchive } from '../repository/read-backup.ts';
 import { backupOf } from '../repository/source.ts';
-import { bestFirst } from './choose-backup.ts';
+import { bestFirst, otherChoices } from './choose-backup.ts';
 import { replaceCluster, type TargetOptions } from './replace-cluster.ts';
 import { namesOf, planVolumes } from './restore-volumes.ts';
 
@@ -30,21 +30,9 @@ export async function rebuild(context: CommandContext, options: RebuildOptions):
   const ranked = bestFirst(all);
   const opened = await openFirstReadable(context, ranked);
   await using reader = opened.reader;
-  const [backup, [newest]] = [backupOf(context, opened.catalog), all];
+  const backup = backupOf(context, opened.catalog);
   progress.say(`Using the backup ${backup.name} from ${describeAge(backup.startedAt, clock.now())}.`);
-  if (ranked.indexOf(newest) > ranked.indexOf(opened.catalog)) {
-    const why = newest.volumes.some(({ isConsistent }) => !isConsistent)
-      ? 'some of its volumes are inconsistent'
-      : 'another copy of the cluster took it, as in a drill';
-    progress.say(
-      `Warning: the newest backup is from ${newest.startedAt}, but ${why}. To use it, add --backup ${shortId(newest.id)}.`,
-    );
-  }
-  const other = opened.catalog.restore && all.find((one) => !isWrittenBy(one, opened.catalog));
-  if (other && other !== newest)
-    progress.say(
-      `A restored cluster took it. If that was a drill, the last backup of another one is ${shortId(other.id)}, from ${other.startedAt}.`,
-    );
+  for (const line of otherChoices(all, ranked, opened.catalog)) progress.say(line);
   const contents = await progress.step('Verify the backup', () => reader.verify());
   progress.say(describeContents(contents, backup.volumes));
   // They are no reason to give up a damaged backup.
@@ -59,7 +47,7 @@ export async function rebuild(context: CommandContext, options: RebuildOptions):
   });
 }
 
-function resultOf(catalog: Catalog, damaged: readonly VolumePlace[]): BackupResult {
+export function resultOf(catalog: Catalog, damaged: readonly VolumePlace[]): BackupResult {
   const { isManual, volumes, id } = catalog;
   if (isGood(catalog) && damaged.length === 0) return { isManual, verification: { unprotected: undefined } };
   const parts = volumes.filter((one) => damaged.some(({ directory }) => directory === one.directory)).map(repositoryOf);

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { replace } from '../../../../test/support/fake-host.ts';
 import { claimWith, clusterWith, linesWith, podSpec } from '../../../../test/support/restore-fixture.ts';
 import { volumeNamed } from '../../../../test/support/served-cluster.ts';
-import { configmaps, persistentvolumes } from '../../../kube/api/core/v1.gen.ts';
+import { configmaps, persistentvolumes, secrets } from '../../../kube/api/core/v1.gen.ts';
 import { HOLD_ANNOTATION, HOLD_FOR_RESTORE, holdOf } from '../../../kube/api/helpers/local-volumes.ts';
 import { volumeAnnotations } from '../../../kube/api/helpers/persistent-volumes.ts';
 import { ApiError, errors } from '../../../kube/api/machinery/errors.ts';
@@ -186,4 +186,14 @@ test.each([
     expect.stringMatching(said),
     tries,
   ]);
+});
+
+test('nothing is replaced if it cannot be kept for an undo', async () => {
+  const { client, restore, get } = await clusterWith({ 'ConfigMap c': 'data: { a: new }' });
+  const prototype = Object.getPrototypeOf(client.resource(secrets));
+  const beforeChanges = async () => replace(prototype, 'create', () => Promise.reject(new Error('full')));
+  expect([
+    (await restore({ 'ConfigMap c': 'data: { a: old }' }, { beforeChanges })).at(-1),
+    (await get('ConfigMap c')).data,
+  ]).toEqual(['Error: nothing was changed: cannot keep what this would replace: full', { a: 'new' }]);
 });

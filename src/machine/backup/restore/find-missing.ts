@@ -19,6 +19,7 @@ import { commandFor, shellQuote } from '../../data-dir/invocation.ts';
 import type { Backup, StoredVolume } from '../model/backup.ts';
 import { type RunningCluster, withOwnVolumes } from '../model/context.ts';
 import { inspect, RESTORED_FROM } from './plan-claims.ts';
+import { isCarriedOver } from './sources.ts';
 
 /** Enough for the tar headers of 40,000 directories. */
 const MAX_EMPTY_BYTES = 64 * 2 ** 20;
@@ -61,6 +62,21 @@ export function copyIn({ volumes }: Backup, { key, claim, volume, isBlank }: Hol
   }
   const isRestored = volume.object.metadata.annotations?.[RESTORED_FROM]?.startsWith(`${key} `);
   return volumes.find(({ directory }) => directory === volume.directory) ?? (isRestored || isBlank ? named : undefined);
+}
+
+/** The backups that have the whole group, with the copies by their holders' keys. Those of one instant come first. */
+export function backupsFor(
+  group: readonly Holder[],
+  candidates: readonly Backup[],
+): { readonly backup: Backup; readonly copies: Map<string, StoredVolume> }[] {
+  const choices = candidates.flatMap((backup) => {
+    const copies = new Map(group.flatMap((one) => [copyIn(backup, one) ?? []].flat().map((copy) => [one.key, copy])));
+    const all = [...copies.values()];
+    const isMixed = all.some((one) => isCarriedOver(one, backup) && all.some(({ takenAt }) => takenAt !== one.takenAt));
+    const isSound = !isMixed && all.every(({ isConsistent }) => isConsistent);
+    return copies.size === group.length ? { backup, copies, isSound } : [];
+  });
+  return choices.sort((a, b) => Number(b.isSound) - Number(a.isSound));
 }
 
 /** A copy's size may include its directories, so a small one is unpacked to see. */

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { expect, test, vi } from 'vitest';
 import { memoryCluster } from '../../../../test/support/served-cluster.ts';
-import { secrets } from '../../../kube/api/core/v1.gen.ts';
+import { resourcequotas, secrets } from '../../../kube/api/core/v1.gen.ts';
 import { FakeClock } from '../../../lib/async/clock.ts';
 import { DAY_MS } from '../../pki/validity.ts';
 import { UNDO_SECRET_TYPE } from '../objects/leave-out.ts';
@@ -56,4 +56,15 @@ test('large objects are split over Secrets, and only Secrets stay in their names
   const batches = await saveObjects(client, objects);
   expect(batches.map(({ namespace, names }) => `${namespace} ${names.length}`)).toEqual(['kube-system 2', 'default 1']);
   expect((await Promise.all(batches.map((one) => loadObjects(client, one)))).flat()).toEqual(objects);
+});
+
+test.each([
+  ['default', { pods: '1' }, 'default'],
+  ['default', { secrets: '1' }, 'kube-system'],
+  ['default', { 'count/secrets': '1' }, 'kube-system'],
+  ['gone', {}, 'kube-system'],
+])('a Secret of %s is kept, with the quota %j, in %s', async (namespace, hard, home) => {
+  const { client } = await setUp();
+  await client.resource(resourcequotas).create('default', { metadata: { name: 'q' }, spec: { hard } });
+  expect(await saveObjects(client, [objectOf(`Secret ${namespace}/x`)])).toMatchObject([{ namespace: home }]);
 });

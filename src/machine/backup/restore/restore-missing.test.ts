@@ -1,9 +1,10 @@
 // Real volume directories without controllers or kubelets, so that pods and nodes stay as a test leaves them.
 
-import { rmSync } from 'node:fs';
+import { mkdirSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { TestDataDir } from '../../../../test/support/backup-fixture.ts';
+import { replace } from '../../../../test/support/fake-host.ts';
 import { serveNodeVolumes } from '../../../../test/support/node-volumes.ts';
 import { memoryCluster, volumeNamed } from '../../../../test/support/served-cluster.ts';
 import { Transcript } from '../../../../test/support/transcript.ts';
@@ -11,6 +12,7 @@ import { namespaces, nodes, persistentvolumeclaims, persistentvolumes, pods } fr
 import { HOLD_ANNOTATION, holdOf } from '../../../kube/api/helpers/local-volumes.ts';
 import { FakeClock, realClock } from '../../../lib/async/clock.ts';
 import { listClusterVolumes } from '../../../node/volumes/cluster-volumes.ts';
+import { NodeVolumes } from '../../../node/volumes/transfer/node-volumes.ts';
 import { writeFiles } from '../../data-dir/files.testing.ts';
 import { readIfPresent } from '../../data-dir/files.ts';
 import { BackupReader } from '../archive/reader.ts';
@@ -250,4 +252,27 @@ test('a claim gets no data through a volume that is held, foreign or bound to an
     await addVolume(DATA, 'data', 'a', volume);
     expect(await restore({ overwrite: true })).toContain(`Error: nothing was changed: the claim default/data ${why}`);
   }
+});
+
+test('--missing changes no volume that was empty in its last backup, or whose partner is in an unknown state', async () => {
+  const { a, backup, lose, missing, state, addPod } = await setUp();
+  lose(DATA);
+  mkdirSync(join(a, DATA));
+  const empty = { ...backup, name: 'empty', volumes: backup.volumes.map((one) => ({ ...one, bytes: 0 })) };
+  expect(await missing({}, [empty, backup])).toBe(
+    'default/data is empty, as in its last backup. --backup B has files for it.\nNo volume lacks its data.',
+  );
+  await addPod('db', 'a', using('data', 'other'));
+  replace(NodeVolumes.prototype, 'inspect', async (name: string) =>
+    name === DATA ? { exists: false } : Promise.reject(new Error('busy')),
+  );
+  const unreadable = { ...backup, objects: () => expect.unreachable('no objects') };
+  expect((await missing({}, [unreadable])).split('\n')).toEqual([
+    expect.stringMatching(/^Warning: only the present pods tell which claims belong together: .*no objects/),
+    'Restored: 0 volumes.',
+    'Error: not restored:',
+    expect.stringContaining('busy'),
+    '  default/data, default/other: the state of one of them is not known',
+  ]);
+  expect(state()).toBe('- new');
 });

@@ -21,13 +21,13 @@ import { type Backup, describeAge, type StoredVolume } from '../model/backup.ts'
 import type { RunningCluster } from '../model/context.ts';
 import { DamageError, type VolumeSource } from '../model/request.ts';
 import { asApiObject, copyOf, isOfType } from '../objects/objects.ts';
-import { copyIn, type Holder, hasFiles, listHolders, stateOf } from './find-missing.ts';
+import { backupsFor, copyIn, type Holder, hasFiles, listHolders, stateOf } from './find-missing.ts';
 import { type Journal, withJournal } from './journal.ts';
 import { describeLeftOut } from './left-out.ts';
 import { isNodeLost } from './lost-node.ts';
 import { claimUser, groupsOf } from './placement.ts';
 import { restoreSelection } from './restore.ts';
-import { findKept, isCarriedOver, keptData, type PartOptions, requestFor, sendCopy, storedData } from './sources.ts';
+import { findKept, keptData, type PartOptions, requestFor, sendCopy, storedData } from './sources.ts';
 
 interface Run extends RunningCluster {
   readonly candidates: readonly Backup[];
@@ -189,15 +189,9 @@ async function reattach(run: Run, holder: Holder): Promise<boolean> {
 /** From one backup: the newest in which the copies are of one instant and can be read. */
 async function restoreGroup(run: Run, group: readonly Holder[]): Promise<void> {
   const { progress, clock } = run;
-  const choices = run.candidates.flatMap((backup) => {
-    const copies = new Map(group.flatMap((one) => [copyIn(backup, one) ?? []].flat().map((copy) => [one.key, copy])));
-    const all = [...copies.values()];
-    const isMixed = all.some((one) => isCarriedOver(one, backup) && all.some(({ takenAt }) => takenAt !== one.takenAt));
-    const isSound = !isMixed && all.every(({ isConsistent }) => isConsistent);
-    return copies.size === group.length ? { backup, copies, isSound } : [];
-  });
+  const choices = backupsFor(group, run.candidates);
   const keys = group.map(({ key }) => key).join(', ');
-  for (const { backup, copies } of choices.toSorted((a, b) => Number(b.isSound) - Number(a.isSound))) {
+  for (const { backup, copies } of choices) {
     const why = backup === run.candidates[0] ? '' : ', because no newer one has a good copy';
     progress.say(
       `Using the backup ${backup.name} from ${describeAge(backup.startedAt, clock.now())} for ${keys}${why}.`,

@@ -17,7 +17,7 @@ const PRECEDING: Readonly<Record<string, string>> = { Complete: 'SuccessCriteria
 /** A custom resource's status may be the only record of its work, and a Job's says that it must not run again. */
 export async function restoreStatus(
   client: Client,
-  { source, type, isCustom, action }: ObjectStep,
+  { source, type, isCustom, action }: Pick<ObjectStep, 'source' | 'type' | 'isCustom' | 'action'>,
   live: ApiObject,
 ): Promise<void> {
   const { namespace = '', name } = live.metadata;
@@ -26,11 +26,7 @@ export async function restoreStatus(
     retryOnConflict(async () => api.updateStatus({ ...(await api.get(namespace, name)), status }));
   if (!isJsonObject(source.status)) return;
   if (isFinishedJob(source)) {
-    const isOurs =
-      live.metadata.managedFields?.some(({ manager }) => manager === FIELD_MANAGER) ?? action !== 'unchanged';
-    // An earlier import has suspended it, because it still ran in the source.
-    const hasNotRun = ['startTime', 'active', 'succeeded', 'failed'].every((key) => !fieldOf(live, 'status', key));
-    if (!(isOurs || hasNotRun) || fieldOf(live, 'spec', 'suspend') !== true) return;
+    if (!awaitsItsStatus(live, action)) return;
     if (!isFinishedJob(live)) await update(finalStatus(source.status));
     await api.patch(namespace, name, {
       type: 'merge',
@@ -45,6 +41,14 @@ export async function restoreStatus(
       await api.patch(namespace, name, { type: 'merge', body: { status } });
     });
   }
+}
+
+/** Whether a restore has suspended the Job. One that its user suspended after it ran must stay as it is. */
+export function awaitsItsStatus(job: ApiObject, action: ObjectStep['action']): boolean {
+  const isOurs = job.metadata.managedFields?.some(({ manager }) => manager === FIELD_MANAGER) ?? action !== 'unchanged';
+  // An earlier import has suspended it, because it still ran in the source.
+  const hasNotRun = ['startTime', 'active', 'succeeded', 'failed'].every((key) => !fieldOf(job, 'status', key));
+  return (isOurs || hasNotRun) && fieldOf(job, 'spec', 'suspend') === true;
 }
 
 function finalStatus(status: JsonObject): JsonObject {

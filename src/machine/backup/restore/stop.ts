@@ -86,17 +86,22 @@ export async function stopOutdated(
     await waitUntil(request, async () => {
       const now = await api.get(namespace, name);
       const own = (await client.resource(pods).list(namespace)).items.filter((pod) => isOwnPod(live, pod));
-      // Those that `stopUsers` has left are on nodes that do not answer.
-      const left = usersAmong(own, held).filter(({ metadata }) => metadata.deletionTimestamp);
-      const isSeen = fieldOf(now, 'status', 'observedGeneration') === now.metadata.generation;
-      if (isSeen && own.every((pod) => isPodTerminal(pod) || left.includes(pod))) return undefined;
+      if (hasStopped(now, own, held)) return undefined;
       return `${nameOf(live)} does not stop; if Flux or Argo CD starts it again, pause that first`;
     });
   }
 }
 
+/** Whether its controller has seen the stop, and none of its `own` pods can start on restored data. */
+export function hasStopped(workload: ApiObject, own: readonly Pod[], held: readonly ClusterVolume[]): boolean {
+  // Those that `stopUsers` has left are on nodes that do not answer.
+  const left = usersAmong(own, held).filter(({ metadata }) => metadata.deletionTimestamp);
+  const isSeen = fieldOf(workload, 'status', 'observedGeneration') === workload.metadata.generation;
+  return isSeen && own.every((pod) => isPodTerminal(pod) || left.includes(pod));
+}
+
 /** A Deployment's ReplicaSets are named after it and the hash of their template. */
-function isOwnPod({ kind, metadata: { uid, name } }: ApiObject, pod: Pod): boolean {
+export function isOwnPod({ kind, metadata: { uid, name } }: ApiObject, pod: Pod): boolean {
   const [owner, hash] = [controllerOf(pod), pod.metadata.labels?.['pod-template-hash']];
   return kind === 'Deployment' ? owner?.name === `${name}-${hash}` : owner?.uid === uid;
 }

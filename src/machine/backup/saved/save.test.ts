@@ -1,4 +1,4 @@
-import { cpSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { TestDataDir } from '../../../../test/support/backup-fixture.ts';
@@ -110,4 +110,23 @@ test.each([
     Promise.reject(new Error(`asked for ${namespace}/${name}`)),
   );
   expect((await value.catch(messageOf))?.toString()).toEqual(saved);
+});
+
+test('a cluster is not saved by another user, with a stopped node, or without one of its volumes', async () => {
+  const { host, paths, file, save, options } = await setUp();
+  await expect(saveCluster({ ...options, dataDir: join(host.dir, 'none') })).rejects.toThrow(/no cluster/i);
+  host.actAs(1000);
+  expect(await save()).toContain('Only root can save');
+  host.actAs(0);
+  host.setUp();
+  writeFiles(host.dir, [paths.containerd.socket]);
+  replace(ImageStore.prototype, 'list', async () => []);
+  replace(CriClient.prototype, 'listImages', () => Promise.reject(new Error('down')));
+  expect(await save()).toContain('The images of node a cannot be read');
+  replace(CriClient.prototype, 'listImages', async () => []);
+  writeFiles(paths.localVolumes, ['own/file']);
+  expect([await save(), existsSync(file)]).toEqual([
+    expect.stringMatching(/^Error: the cluster was not saved; it would lack .*own/),
+    false,
+  ]);
 });

@@ -19,11 +19,7 @@ export async function defragment(
     throw new ConfigurationError(
       `Defragmentation would pause etcd while ${namesOf(down)} is down: start or remove it.`,
     );
-  if (full.length > 0) {
-    await admin.compact(via, await admin.revision(via)).catch((error: unknown) => {
-      if (!String(error).includes('has been compacted')) throw error;
-    });
-  }
+  if (full.length > 0) await compact(session, via, await admin.revision(via));
   const order = votersOf(members)
     .filter(isHealthy)
     .sort((a, b) => Number(isLeader(a)) - Number(isLeader(b)));
@@ -36,4 +32,11 @@ export async function defragment(
     });
   }
   for (const alarm of full) await admin.disarm(via, alarm);
+}
+
+/** A server may have compacted further in the meantime. */
+export async function compact({ admin }: Session, via: string, revision: number): Promise<void> {
+  await admin.compact(via, revision).catch((error: unknown) => {
+    if (!String(error).includes('has been compacted')) throw error;
+  });
 }

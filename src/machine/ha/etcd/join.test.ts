@@ -1,5 +1,7 @@
 import { expect, test } from 'vitest';
 import { fakeEtcd } from '../../../../test/support/fake-etcd.ts';
+import { replace } from '../../../../test/support/fake-host.ts';
+import { EtcdAdmin } from '../../../control-plane/store/etcd/admin.ts';
 import { listTree } from '../../data-dir/files.testing.ts';
 import { readEtcdCa } from './certificates.ts';
 import { storeInvitation } from './invitation.ts';
@@ -55,4 +57,25 @@ test('an invitation sets the earlier data aside, and passes on the flags', async
   expect(readMember(paths)).toMatchObject({ ...NEW, peers: ['peer'], flags: ['x=1', 'y=2'] });
   expect([isInvited(paths), hasMemberData(paths)]).toEqual([false, false]);
   expect(listTree(paths.dataDir)).toContainEqual(expect.stringMatching(/^rollback\/etcd-.*\/wal\/0$/));
+});
+
+test.each([
+  ['addLearner', 'Error: Cannot add this server to etcd: refused. See "skiff etcd members" on a server.'],
+  ['promote', `${ADDED}\nError: Cannot make this server a voting member of etcd: refused.`],
+])('a server whose %s is refused for good names the cause, and is still joining', async (method, done) => {
+  const { session, paths, told } = await fakeEtcd('b*', NEW);
+  replace(EtcdAdmin.prototype, method, () => Promise.reject(new Error('refused')));
+  expect([await told(joined(session).then(() => promote(session))), readMember(paths)?.state]).toEqual([
+    done,
+    'joining',
+  ]);
+});
+
+test('a learner that the others do not reach names the ports to open', async () => {
+  const { session, told } = await fakeEtcd('b*', NEW);
+  const { status } = session.admin;
+  replace(session.admin, 'status', (url: string) =>
+    url.includes('.0.1:') ? Promise.reject(new Error('down')) : status(url),
+  );
+  expect(await told(joined(session))).toContain('open TCP ports 2479 and 2480 of 127.0.0.1');
 });

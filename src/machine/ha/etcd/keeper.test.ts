@@ -1,6 +1,7 @@
 import { expect, test, vi } from 'vitest';
 import { fakeEtcd } from '../../../../test/support/fake-etcd.ts';
 import { replace } from '../../../../test/support/fake-host.ts';
+import { EtcdAdmin } from '../../../control-plane/store/etcd/admin.ts';
 import { realClock } from '../../../lib/async/clock.ts';
 import { silent, warningsTo } from '../../../lib/log.ts';
 import { writeFiles } from '../../data-dir/files.testing.ts';
@@ -11,7 +12,7 @@ import { storeInvitation } from './invitation.ts';
 import type { KeeperFlags } from './keeper.ts';
 import { EtcdKeeper } from './keeper.ts';
 import { purgeEtcdHistory } from './purge.ts';
-import { memberFiles, memberPorts, readMember } from './record.ts';
+import { memberFiles, memberPorts, readMember, updateMember } from './record.ts';
 import { REPLACES_KEY } from './survey.ts';
 
 const FLAGS = { advertiseAddress: '127.0.0.1', clusterCidr: '10.244.0.0/16' };
@@ -104,4 +105,30 @@ test('a full member is defragmented before its server starts', async () => {
   const { paths, etcd, told } = await fakeEtcd('a');
   etcd.errors.push('memberID:1 alarm:NOSPACE');
   expect(await told(EtcdKeeper.start(paths, FLAGS, silent))).toContain('> a: defragment');
+});
+
+test.each([
+  ['required revision has been compacted', '> a: defragment'],
+  ['unavailable', 'Error: unavailable'],
+])('a purge whose compaction fails with "%s"', async (message, done) => {
+  const { paths, told } = await fakeEtcd('a');
+  replace(EtcdAdmin.prototype, 'compact', () => Promise.reject(new Error(message)));
+  expect(await told(purgeEtcdHistory(paths, async () => {}))).toBe(done);
+});
+
+test('a lasting problem is logged once, and only a removal ends the maintenance', async () => {
+  const { paths, told, host } = await fakeEtcd('a b* c', { port: 3000 });
+  const keeper = await EtcdKeeper.start(paths, FLAGS, warningsTo(host.log.add));
+  const problems = ['one', 'one', 'two', '', 'two'];
+  replace(EtcdAdmin.prototype, 'setPeerUrl', async () => {
+    host.log.add(`> ${problems[0]}`);
+    if (problems[0]) throw new Error(problems[0]);
+  });
+  replace(realClock, 'sleep', async () => {
+    problems.shift();
+    if (problems.length === 0) updateMember(paths, { state: 'removed' });
+  });
+  expect((await told(keeper.run())).replace(/\netcd maintenance failed.*/g, '!')).toMatch(
+    /^> one!\n> one\n> two!\n> \n> two!\n> stop etcd\nError: This server is no longer a member/,
+  );
 });

@@ -1,5 +1,5 @@
 import type { ClusterPaths } from '../../data-dir/paths.ts';
-import { defragment } from './defragment.ts';
+import { compact, defragment } from './defragment.ts';
 import { isLeader } from './quorum.ts';
 import { openSession, requireQuorum } from './survey.ts';
 
@@ -13,9 +13,7 @@ export async function purgeEtcdHistory(paths: ClusterPaths, beforeCompaction: ()
   if (!members.some((member) => member.id === session.member.id && isLeader(member))) return false;
   const revision = await session.admin.revision(via);
   await beforeCompaction();
-  await session.admin.compact(via, revision).catch((error: unknown) => {
-    if (!String(error).includes('has been compacted')) throw error;
-  });
+  await compact(session, via, revision);
   await defragment(session, (_, work) => work());
   return true;
 }

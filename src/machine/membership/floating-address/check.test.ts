@@ -1,5 +1,6 @@
+import { X509Certificate } from 'node:crypto';
 import { expect, test } from 'vitest';
-import { FakeHost } from '../../../../test/support/fake-host.ts';
+import { FakeHost, replace } from '../../../../test/support/fake-host.ts';
 import { serveCluster } from '../../../../test/support/served-cluster.ts';
 import { checkLine } from '../../../../test/support/transcript.ts';
 import { leases } from '../../../kube/api/coordination/v1.gen.ts';
@@ -30,4 +31,23 @@ test('the check names the holder, and warns only while the address does not answ
   ]);
   recordFloatingServer(paths, undefined);
   expect(await report()).toEqual(['', undefined]);
+});
+
+test('the check names the servers whose certificate lacks the address', async () => {
+  const { paths } = new FakeHost();
+  const { client, port } = await serveCluster(paths);
+  const [api, subsets] = [client.resource(leases), [{ addresses: [{ ip: '127.0.0.1' }], ports: [{ port }] }]];
+  // The API server refuses a loopback address in Endpoints.
+  replace(client, 'resource', (type: unknown) => (type === endpoints ? { get: async () => ({ subsets }) } : api));
+  recordFloatingServer(paths, `https://127.0.0.1:${port}`);
+  const check = { name: 'floating address', healthy: true, message: `https://127.0.0.1:${port}, held by a server` };
+  expect(await checkFloatingAddress(client, paths)).toEqual([check]);
+  replace(X509Certificate.prototype, 'checkIP', () => undefined);
+  expect(await checkFloatingAddress(client, paths)).toEqual([
+    {
+      ...check,
+      message: `${check.message}; 127.0.0.1 cannot take it over`,
+      warning: 'Restart each of them with --floating-address 127.0.0.1.',
+    },
+  ]);
 });

@@ -1,6 +1,8 @@
+import dgram from 'node:dgram';
 import { expect, test } from 'vitest';
-import { FakeHost } from '../../../../test/support/fake-host.ts';
+import { FakeHost, replace } from '../../../../test/support/fake-host.ts';
 import { realClock } from '../../../lib/async/clock.ts';
+import { readIfPresent } from '../../data-dir/files.ts';
 import { hasHostAddress, kernelLink } from './kernel.ts';
 
 test('the address is probed and held on the interface of its subnet', async () => {
@@ -30,4 +32,19 @@ test.each([
   ['fd00::1/120', 'fd00::', false],
 ])('%s has the host address %s: %s', (subnet, address, has) => {
   expect(hasHostAddress(subnet, address)).toBe(has);
+});
+
+test('an IPv6 address is announced by the kernel, and a probe that cannot be sent fails', async () => {
+  const host = new FakeHost();
+  host.install('ip', (args) => {
+    host.log.add(args.slice(0, 4).join(' '));
+    return '';
+  });
+  const [link, setting] = [kernelLink('fd00::9', realClock), '/proc/sys/net/ipv6/conf/eth0/ndisc_notify'];
+  host.write(setting, '0');
+  await link.hold('eth0', 9);
+  expect([await host.log.of(link.announce()), readIfPresent(setting)]).toEqual(['-6 address replace fd00::9/128', '1']);
+  expect(await link.probe('eth0', 1000)).toBeUndefined();
+  replace(dgram.Socket.prototype, 'send', (...args: ((error: Error) => void)[]) => args.at(-1)?.(new Error('refused')));
+  await expect(link.probe('eth0', 1000)).rejects.toThrow('refused');
 });

@@ -1,7 +1,8 @@
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { scratchDirectory } from '../../../../test/support/backup-fixture.ts';
-import { FakeHost } from '../../../../test/support/fake-host.ts';
-import { serveCluster } from '../../../../test/support/served-cluster.ts';
+import { FakeHost, replace } from '../../../../test/support/fake-host.ts';
+import { memoryCluster, serveCluster } from '../../../../test/support/served-cluster.ts';
+import { certificatesigningrequests } from '../../../kube/api/certificates/v1.gen.ts';
 import { endpoints, secrets } from '../../../kube/api/core/v1.gen.ts';
 import { clusterrolebindings } from '../../../kube/api/rbac/v1.gen.ts';
 import { loadKubeconfig } from '../../../kube/client/http/kubeconfig.ts';
@@ -13,7 +14,15 @@ import { writeLaunch } from '../../supervisor/launch-record.ts';
 import { joinGroup } from './cluster-info.ts';
 import { bootstrapTokenPattern } from './join.ts';
 import { sharedFlagsFile, writeFlagsFile } from './shared-flags.ts';
-import { createBootstrapToken, createToken, deleteToken, joinWarning, listTokens, serverJoinGroup } from './tokens.ts';
+import {
+  createBootstrapToken,
+  createToken,
+  deleteToken,
+  joinWarning,
+  listTokens,
+  revokeJoinTokens,
+  serverJoinGroup,
+} from './tokens.ts';
 
 const FOREVER = { ttl: 0, description: '' };
 
@@ -73,5 +82,27 @@ test('a token for a server on a private node network comes with a warning', () =
   expect([warning({}), warning({ nodeCidr: '10.9.0.0/24' })]).toEqual([
     undefined,
     expect.stringContaining('up --node-ip ADDRESS'),
+  ]);
+});
+
+test("a revocation deletes Skiff's own tokens, and the node requests that still wait for a certificate", async () => {
+  const { client, names } = await memoryCluster();
+  const ids: string[] = [];
+  for (const group of ['system:bootstrappers:other', joinGroup, serverJoinGroup])
+    ids.push((await createBootstrapToken(client, group, FOREVER)).id);
+  await client
+    .resource(secrets)
+    .create('kube-system', { metadata: { name: 'opaque' }, stringData: { 'auth-extra-groups': joinGroup } });
+  const items = [
+    { metadata: { name: 'waiting' }, spec: { groups: [joinGroup] } },
+    { metadata: { name: 'issued' }, spec: { groups: [joinGroup] }, status: { certificate: 'c' } },
+    { metadata: { name: 'renewal' }, spec: { groups: ['system:nodes'] } },
+  ];
+  const [api, requests] = [client.resource(secrets), { list: async () => ({ items }), delete: vi.fn(async () => {}) }];
+  replace(client, 'resource', (type: unknown) => (type === certificatesigningrequests ? requests : api));
+  expect([(await revokeJoinTokens(client)).sort(), await names(secrets), requests.delete.mock.calls]).toEqual([
+    ids.slice(1).sort(),
+    [`bootstrap-token-${ids[0]}`, 'opaque'],
+    [['', 'waiting']],
   ]);
 });
