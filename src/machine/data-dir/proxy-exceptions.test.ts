@@ -35,10 +35,8 @@ test("the nodes' addresses bypass the proxy, and are recorded for the next start
       },
     });
   expect(await exceptions()).toContain('198.51.100.2');
-  await client.resource(nodes).updateStatus({
-    ...(await client.resource(nodes).get('', '2')),
-    status: { addresses: [{ type: 'InternalIP', address: '198.51.100.3' }] },
-  });
+  const moved = { status: { addresses: [{ type: 'InternalIP', address: '198.51.100.3' }] } };
+  await client.resource(nodes).patch('', '2', { type: 'merge', body: moved }, { subresource: 'status' });
   expect((await exceptions())?.filter((one) => one.startsWith('198'))).toEqual(['198.51.100.1', '198.51.100.3']);
   await client.resource(nodes).delete('', '2');
   await settle();

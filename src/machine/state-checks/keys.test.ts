@@ -8,7 +8,9 @@ test("a backup has the cluster's records without those of running servers, and n
   const store = new MemoryStore({ clock: new FakeClock() });
   async function backUpWith(...keys: string[]) {
     await store.txn(keys.map((key) => ({ type: 'put', key, value: Buffer.from('x') })));
-    return (await Array.fromAsync(backupRecords(await rangeSnapshot(store)))).map(({ key }) => key);
+    const found = [];
+    for await (const { key } of backupRecords(await rangeSnapshot(store))) found.push(key);
+    return found;
   }
   const kept = ['/registry/leases/kube-system/other', '/skiff/model'];
   const running = ['/skiff/servers/a', '/skiff/rollout/a', '/skiff/write-check', '/registry/masterleases/a'];

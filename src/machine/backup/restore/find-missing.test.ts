@@ -28,13 +28,18 @@ test('a held volume is lost, unless the server has yet to send it', async () => 
 const copyOf = (digit: number, more = {}) => ({
   ...entryOf(volumeNamed(digit), { takenAt: '2026' }),
   load: () => Promise.reject(new Error('unreadable')),
-  send: expect.unreachable,
+  send: () => expect.unreachable(),
   isDamaged: async () => false,
   ...more,
 });
 const backupOf = (name: string, gaps: number, ...volumes: ReturnType<typeof copyOf>[]) => ({
-  ...{ name, gaps, volumes, startedAt: '2026', leftOut: [] },
-  ...{ notes: expect.unreachable, objects: expect.unreachable },
+  name,
+  gaps,
+  volumes,
+  startedAt: '2026',
+  leftOut: [],
+  notes: () => expect.unreachable(),
+  objects: () => expect.unreachable(),
 });
 
 test("a pod's volumes come from the newest backup that has them all of one instant, and else from any", async () => {
