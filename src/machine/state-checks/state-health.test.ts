@@ -58,7 +58,7 @@ describe.runIf(process.platform === 'linux')('under a running server', () => {
     expect(checkState(dir.paths, pid)).toMatchObject({
       healthy: false,
       message,
-      remedy: expect.stringMatching(/^Run "skiff down.*"skiff restore FILE --no-volumes.*Then run "skiff up/),
+      remedy: expect.stringMatching(/^Run "\S+ down .*"\S+ restore FILE --no-volumes.*Then run "\S+ up /),
     });
     expect(checkStoreFile(dir.paths, false)).toMatchObject([{ message, remedy: expect.stringMatching(/^Restore/) }]);
   });

@@ -62,9 +62,14 @@ test.each([
   ['default', { pods: '1' }, 'default'],
   ['default', { secrets: '1' }, 'kube-system'],
   ['default', { 'count/secrets': '1' }, 'kube-system'],
-  ['gone', {}, 'kube-system'],
 ])('a Secret of %s is kept, with the quota %j, in %s', async (namespace, hard, home) => {
   const { client } = await setUp();
   await client.resource(resourcequotas).create('default', { metadata: { name: 'q' }, spec: { hard } });
   expect(await saveObjects(client, [objectOf(`Secret ${namespace}/x`)])).toMatchObject([{ namespace: home }]);
+});
+
+test('a Secret whose namespace refuses the copy is kept in kube-system', async () => {
+  const { client } = await setUp();
+  const objects = [objectOf('Secret No_Namespace/x')];
+  expect(await saveObjects(client, objects)).toMatchObject([{ namespace: 'kube-system' }]);
 });

@@ -264,7 +264,7 @@ test('--missing changes no volume that was empty in its last backup, or whose pa
   );
   await addPod('db', 'a', using('data', 'other'));
   replace(NodeVolumes.prototype, 'inspect', async (name: string) =>
-    name === DATA ? { exists: false } : Promise.reject(new Error('busy')),
+    name === OTHER ? Promise.reject(new Error('busy')) : { exists: false },
   );
   const unreadable = { ...backup, objects: () => expect.unreachable('no objects') };
   expect((await missing({}, [unreadable])).split('\n')).toEqual([

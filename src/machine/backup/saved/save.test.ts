@@ -125,6 +125,7 @@ test('a cluster is not saved by another user, with a stopped node, or without on
   expect(await save()).toContain('The images of node a cannot be read');
   replace(CriClient.prototype, 'listImages', async () => []);
   writeFiles(paths.localVolumes, ['own/file']);
+  host.install('tar', () => Promise.reject(Object.assign(new Error('I/O error'), { exitCode: 2 })));
   expect([await save(), existsSync(file)]).toEqual([
     expect.stringMatching(/^Error: the cluster was not saved; it would lack .*own/),
     false,

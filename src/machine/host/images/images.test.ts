@@ -93,8 +93,8 @@ test.each([
   replace(ImageStore.prototype, 'list', async () => [
     { name: APP, labels: { [LOADED_LABEL]: label }, target: { digest: 'sha256:2' } },
   ]);
-  answers.push([/images export - docker.io\/library\/app:latest$/, new Error('exporting')], [/--version/, 'ctr 1.7.0']);
+  answers.push([/images import/, new Error()], [/--version/, 'ctr 1.7.0']);
   expect(await told(syncImages(paths, workers[0]?.paths ?? expect.unreachable()))).toBe(
-    isCopied ? 'Error: exporting' : '',
+    isCopied ? 'Error: ctr exited with 1' : '',
   );
 });
