@@ -1,5 +1,8 @@
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { pullFlag, trimmedPatterns, withoutMissingAuthFiles } from './buildah.ts';
+import { scratchDirectory } from '../../../../../test/support/backup-fixture.ts';
+import { fileFlags, pullFlag, trimmedPatterns, withoutMissingAuthFiles } from './buildah.ts';
 import { baseImages, featuresOf, withDeclaredArgs, withoutLinkFlags, withStageNames } from './dockerfile.ts';
 import type { BuilderName } from './job.ts';
 import { platformArgs } from './platform-args.ts';
@@ -53,6 +56,31 @@ test.each([
   expect(baseImages(dockerfile, new Map())).toEqual(names);
 });
 
+test.each([
+  'RUN echo "std::cout <<endl;" > /x.cc',
+  'RUN ["sh","-c","cat <<EOF x"]',
+  "RUN echo don\\'t 'cat <<EOF x'",
+  'RUN sh -c "true \\\r\n && cat <<EOF x"',
+  "RUN sh -c 'true \\\n && cat <<EOF x'",
+  'RUN echo $((1 <<N)) <<UNENDED',
+])('%j starts no heredoc, and hides no later instruction', (line) => {
+  const file = (flag: string) => `FROM a\n${line}\nFROM b\nCOPY${flag} --from=c / /\nRUN echo \\\nEOF\n`;
+  expect(baseImages(file(''), new Map())).toEqual(['a', 'b', 'c']);
+  expect(featuresOf(file(''), {})).toEqual([]);
+  expect(withoutLinkFlags(file(' --link'))).toBe(file(''));
+});
+
+test('buildah gets a Dockerfile in UTF-16 as UTF-8', async () => {
+  const [scratch, text] = [scratchDirectory(), 'FROM a\r\n'];
+  const [dockerfile, copy] = [join(scratch, 'given'), join(scratch, 'Dockerfile')];
+  const flagsFor = (encoding: BufferEncoding) => {
+    writeFileSync(dockerfile, `\ufeff${text}`, encoding);
+    return fileFlags({ dockerfile, text, scratch, request: { context: scratch, args: new Map() } }, {});
+  };
+  expect([await flagsFor('utf8'), await flagsFor('utf16le')]).toEqual([[`--file=${dockerfile}`], [`--file=${copy}`]]);
+  expect(readFileSync(copy, 'utf8')).toBe(text);
+});
+
 const emulated = platformArgs({ platform: 'linux/arm64' }, 'amd64');
 
 test.each([
@@ -76,6 +104,7 @@ test('declares the platform ARGs that choose a base image, after the parser dire
 test.each([
   ['', 'b-$TARGETOS', 'b-linux'],
   ['ARG B=b-$TARGETOS', '$B', 'b-linux'],
+  ['ARG B=B-Linux', '$B', 'b-linux'],
   ['ARG GIVEN=other', 'b-$GIVEN', 'b-linux'],
   ['ARG E=', `b-\${E:-linux}`, 'b-linux'],
   ['ARG E=', `b-\${E-linux}`, undefined],
@@ -86,6 +115,11 @@ test.each([
 ])('after %j, FROM %s names the stage %s', (head, word, stage) => {
   const file = (base: string) => `${head}\r\nFROM a AS b-linux\nARG LOCAL=linux\nFROM --platform=p ${base} AS c-linux`;
   expect(withStageNames(file(word), new Map([['GIVEN', 'linux']]), emulated)).toBe(file(stage ?? word));
+});
+
+test('a stage with capitals keeps its spelling', () => {
+  const file = (base: string) => `ARG S=base\nFROM a AS Base\nFROM ${base}`;
+  expect(withStageNames(file('$S'), new Map(), emulated)).toBe(file('Base'));
 });
 
 test('selects pull flags by buildah version', () => {
@@ -103,6 +137,8 @@ test.each([
   ['# check=skip=all\n# syntax=example.com/frontend', ['a custom frontend']],
   ['RUN cp --link a b', []],
   ['RUN --mount=type=cache,target=/a --mount=type=secret,id=a x', []],
+  ['RUN --mount="type=cache,target=/c" x', []],
+  [`RUN echo "it's" && cat <<'EOF' 'a'\nEOF`, ['a heredoc', 'a changed heredoc']],
   ['RUN --mount=target=. x', ['RUN --mount=type=bind']],
   ['RUN --mount=type=secret,id=a,env=A x', ['a secret as a variable']],
   ['# syntax=docker/dockerfile:1', []],
@@ -131,8 +167,8 @@ function select(dockerfile: string, has: Partial<Record<BuilderName, string>>, w
 test('selects the first builder that has what the Dockerfile uses', async () => {
   const all = { buildah: '1.28.2', docker: '26', podman: '1.39.3' };
   expect(await select('RUN a', all)).toMatchObject({ name: 'buildah' });
-  expect(await select('RUN <<EOF', all)).toEqual({ name: 'docker' });
-  expect(await select('RUN <<EOF', { ...all, docker: undefined })).toEqual({
+  expect(await select('RUN <<EOF\nEOF', all)).toEqual({ name: 'docker' });
+  expect(await select('RUN <<EOF\nEOF', { ...all, docker: undefined })).toEqual({
     name: 'podman',
     version: '1.39.3',
     lacking: [],
@@ -141,7 +177,7 @@ test('selects the first builder that has what the Dockerfile uses', async () => 
 });
 
 test('names the cause and the remedy where buildah is too old', async () => {
-  expect(await select('RUN <<EOF', { buildah: '1.23.1' })).toMatchObject({
+  expect(await select('RUN <<EOF\nEOF', { buildah: '1.23.1' })).toMatchObject({
     shortfall: expect.stringMatching(
       /^buildah 1.23.1 is too old for a heredoc and an additional build context.*to 1.35 or later, or use Docker/,
     ),

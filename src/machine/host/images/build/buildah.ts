@@ -3,7 +3,7 @@
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { isAbsolute, join } from 'node:path';
 import { messageOf } from '../../../../lib/errors/message-of.ts';
-import { readTextFile } from '../../../../lib/fs/text-file.ts';
+import { detectEncoding, readBoundedBytes, readTextFile } from '../../../../lib/fs/text-file.ts';
 import { proxyEnv } from '../../../../lib/net/proxy/current.ts';
 import { findProgram } from '../../../../lib/process/find-program.ts';
 import { isOlderThan, versionIn } from '../../../../lib/process/program-versions.ts';
@@ -104,7 +104,7 @@ export function ignoreFlags({ dockerfile, request: { context }, scratch }: Build
 
 /** Names a copy of the Dockerfile if buildah needs it changed. `architecture` is the builder's, if that may be remote. */
 export async function fileFlags(
-  { dockerfile, text, scratch, request }: BuildJob,
+  { dockerfile, text, scratch, request }: Pick<BuildJob, 'dockerfile' | 'text' | 'scratch' | 'request'>,
   { dropsLink, architecture }: { readonly dropsLink?: boolean; readonly architecture?: string },
 ): Promise<string[]> {
   if (!dockerfile) return [];
@@ -112,8 +112,9 @@ export async function fileFlags(
   const automatic = platformArgs(request, architecture);
   const named = withStageNames(dropsLink ? withoutLinkFlags(text) : text, request.args, automatic);
   const adapted = withDeclaredArgs(named, automatic);
-  const file = adapted === text ? dockerfile : join(scratch, 'Dockerfile');
-  if (adapted !== text) writeFileSync(file, adapted);
+  const needsCopy = adapted !== text || (text !== '' && detectEncoding(readBoundedBytes(dockerfile)) !== 'utf-8');
+  const file = needsCopy ? join(scratch, 'Dockerfile') : dockerfile;
+  if (needsCopy) writeFileSync(file, adapted);
   return [`--file=${file}`];
 }
 

@@ -9,10 +9,36 @@ import {
 } from 'dockerfile-ast';
 import type { BuildRequest } from './job.ts';
 
+/** An escaped character, or a quoted string within one instruction. */
+const QUOTED = /\\.|"[^"\\\n]*(?:\\[\s\S]\n?[^"\\\n]*)*"|'[^'\n]*(?:(?<=\\\r?)\n[^'\n]*)*'/g;
+
+/**
+ * The library takes each word with a leading "<<" for a heredoc, also in quotes or without an end, and then skips the
+ * instructions after it. It does not know "3<<EOF". The replacements keep every position.
+ */
+function parse(text: string): Dockerfile {
+  const lines = new Set(text.split(/\r?\n/).map((line) => line.replace(/^\t+/, '')));
+  const masked = text
+    .replace(QUOTED, (quoted) => quoted.replaceAll('<<', '__'))
+    .replace(/(?<=\s)(\d?)<<(-?)(\S+)/g, (word, descriptor: string, dash: string, name: string) =>
+      lines.has(name.replace(/^(["'])(.*)\1$/, '$2'))
+        ? `${descriptor && ' '}<<${dash}${name}`
+        : word.replace('<<', '__'),
+    );
+  return DockerfileParser.parse(masked);
+}
+
 const allFlags = (instruction: Instruction): Flag[] =>
   instruction instanceof ModifiableInstruction ? instruction.getFlags() : [];
 
-const optionOf = (flag: Flag, name: string) => flag.getOption(name)?.getValue()?.replace(/["']/g, '');
+/** The library's own options are wrong if the whole value is in quotes. */
+const optionOf = (flag: Flag, name: string) =>
+  flag
+    .getValue()
+    ?.replace(/["']/g, '')
+    .split(',')
+    .find((option) => option.startsWith(`${name}=`))
+    ?.slice(name.length + 1);
 
 type Args = BuildRequest['args'];
 
@@ -42,7 +68,7 @@ function globalArgs(dockerfile: Dockerfile, args: Args, automatic: Args): Args {
 
 /** The names of the base images, with the ARG values that are known before the build. */
 export function baseImages(text: string, args: Args, automatic: Args = new Map()): string[] {
-  const dockerfile = DockerfileParser.parse(text);
+  const dockerfile = parse(text);
   const values = new Map([...args, ...globalArgs(dockerfile, args, automatic)]);
   for (const property of dockerfile.getARGs().flatMap((arg) => arg.getProperties())) {
     const [name, value] = [property.getName(), property.getValue()];
@@ -82,13 +108,13 @@ const linkFlags = (dockerfile: Dockerfile): Flag[] =>
     .flatMap(allFlags)
     .filter((flag) => /^--link(=true|=false)?$/i.test(String(flag)));
 
-/** `getHeredocs` misses those of ADD, and those with a file descriptor. */
+/** `getHeredocs` misses those of ADD. */
 const hasHeredoc = (instruction: Instruction): boolean =>
   /^(RUN|COPY|ADD)$/.test(instruction.getKeyword()) &&
-  instruction.getArguments().some((word) => /^\d?<<-?["']?[A-Za-z_]/.test(word.getValue()));
+  instruction.getArguments().some((word) => /^<<-?["']?[A-Za-z_]/.test(word.getValue()));
 
 export function featuresOf(text: string, { contexts }: Pick<BuildRequest, 'contexts'>): Feature[] {
-  const dockerfile = DockerfileParser.parse(text);
+  const dockerfile = parse(text);
   const instructions = withTriggers(dockerfile);
   const flags = (name: string) => instructions.flatMap(allFlags).filter((flag) => flag.getName() === name);
   const mounts = (type: string) => flags('mount').filter((flag) => (optionOf(flag, 'type') ?? 'bind') === type);
@@ -115,8 +141,7 @@ const linesOf = (text: string) => text.split(/(?<=\n|\r(?!\n))/);
 /** --link changes how a layer is cached. The body of a heredoc stays as it is. */
 export function withoutLinkFlags(text: string): string {
   const lines = linesOf(text);
-  // The parser does not know "3<<EOF". The space keeps the positions.
-  const dockerfile = DockerfileParser.parse(text.replace(/(?<=\s)\d(?=<<)/g, ' '));
+  const dockerfile = parse(text);
   for (const { start, end } of linkFlags(dockerfile)
     .map((flag) => flag.getRange())
     .reverse()) {
@@ -129,7 +154,7 @@ export function withoutLinkFlags(text: string): string {
 
 /** Declares those of `automatic` that a base image's name or a global ARG uses. buildah 1.28 takes them for empty. */
 export function withDeclaredArgs(text: string, automatic: Args): string {
-  const dockerfile = DockerfileParser.parse(text);
+  const dockerfile = parse(text);
   const words = [
     ...dockerfile.getFROMs().map((from) => from.getArguments()[0]?.getValue()),
     ...dockerfile.getInitialARGs().map((arg) => arg.getArgumentsContent()),
@@ -145,17 +170,18 @@ export function withDeclaredArgs(text: string, automatic: Args): string {
 
 /** Spells out the stage of "FROM $ARG". buildah 1.28 skips that stage as unused, and then pulls an image of its name. */
 export function withStageNames(text: string, args: Args, automatic: Args): string {
-  const dockerfile = DockerfileParser.parse(text);
+  const dockerfile = parse(text);
   const values = globalArgs(dockerfile, args, automatic);
-  const [lines, stages] = [linesOf(text), new Set<string | null>()];
+  const [lines, stages] = [linesOf(text), new Map<string, string>()];
   for (const from of dockerfile.getFROMs()) {
     const [word] = from.getArguments();
     if (!word) continue;
-    const [name, { start, end }] = [expand(word.getValue(), values), word.getRange()];
+    const [name, { start, end }] = [stages.get(expand(word.getValue(), values).toLowerCase()), word.getRange()];
     const line = lines[start.line] ?? '';
-    if (stages.has(name) && start.line === end.line)
+    if (name && start.line === end.line)
       lines[start.line] = line.slice(0, start.character) + name + line.slice(end.character);
-    stages.add(from.getBuildStage());
+    const stage = from.getBuildStage();
+    if (stage) stages.set(stage.toLowerCase(), stage);
   }
   return lines.join('');
 }
