@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 // The built command: runs the chunks of the pack beside it, with the code cache of an earlier run.
 import { basename, join } from 'node:path';
-import { messageOf } from '../../lib/errors/message-of.ts';
+import { printError } from '../../lib/errors/print-error.ts';
 import { codeCacheDirectory } from '../../lib/fs/code-cache-files.ts';
 import { beforeTuning } from '../../lib/memory/heap-tuner.ts';
 import { packageRequire } from '../../lib/package-require.ts';
@@ -24,8 +24,7 @@ const use = OWN_CACHE.includes(command) && !asksForHelp ? command : 'command';
 // No top-level await: an old Node must be able to parse this file to reach the version check.
 launch().catch((error: unknown) => {
   // The code that reports a command's errors is in the pack.
-  console.error(`skiff: ${messageOf(error)}`);
-  if (process.env.SKIFF_DEBUG) console.error(error);
+  printError(error);
   process.exit(1);
 });
 

@@ -1,7 +1,6 @@
 import { type Command, CommanderError, Help } from 'commander';
 import { Handled, namingFlag, UsageError } from '../../kube/component-base/cli/usage-error.ts';
-import { isError } from '../../lib/errors/is-error.ts';
-import { messageOf } from '../../lib/errors/message-of.ts';
+import { printError } from '../../lib/errors/print-error.ts';
 import { showRequestedHelp, usageMessage } from './conventions.ts';
 
 /** Commander does not pass these settings on to added commands. Without the override, it would exit with 1. */
@@ -59,9 +58,7 @@ export async function runProgram(
       process.exitCode = error.exitCode === 0 ? 0 : 2;
       return;
     }
-    const message = messageOf(error);
-    console.error(`skiff: ${message}`);
-    if (process.env.SKIFF_DEBUG && isError(error)) console.error(error.stack);
+    printError(error);
     process.exitCode = error instanceof UsageError ? 2 : 1;
   } finally {
     clearInterval(keepAlive);

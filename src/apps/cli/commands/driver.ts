@@ -1,6 +1,7 @@
 import { Command } from 'commander';
 import { realClock } from '../../../lib/async/clock.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
+import { printError } from '../../../lib/errors/print-error.ts';
 import {
   loadDriverContainer,
   loadDriverCrictl,
@@ -27,7 +28,7 @@ export function driverCommand(): Command {
         await runForwarder(driverCluster(dataDir, record), realClock, () => void tell('ready'));
         process.exit(0);
       } catch (error) {
-        console.error(`skiff: ${messageOf(error)}`);
+        printError(error);
         await tell(messageOf(error));
         process.exit(1);
       }

@@ -2,7 +2,7 @@ import { Command } from 'commander';
 import { table } from '../../../kube/component-base/cli/table.ts';
 import { UsageError } from '../../../kube/component-base/cli/usage-error.ts';
 import { outputOption, repeatedOption } from '../../../kube/component-base/cli/values.ts';
-import { messageOf } from '../../../lib/errors/message-of.ts';
+import { printError } from '../../../lib/errors/print-error.ts';
 import { loadDriverEngineImages } from '../../../machine/container-driver/exports.ts';
 import { machineClusters } from '../../../machine/data-dir/cluster-name.ts';
 import { defaultDataDir } from '../../../machine/data-dir/paths.ts';
@@ -135,7 +135,7 @@ function forEachArgument(
   return withImages(dataDir, async (images) => {
     for (const value of values) {
       await act(images, value).catch((error: unknown) => {
-        console.error(`skiff: ${messageOf(error)}`);
+        printError(error);
         process.exitCode = 1;
       });
     }

@@ -7,7 +7,7 @@ import { pipeline } from 'node:stream/promises';
 import type { Command } from 'commander';
 import { consoleProgress } from '../../../kube/component-base/cli/progress.ts';
 import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
-import { messageOf } from '../../../lib/errors/message-of.ts';
+import { printError } from '../../../lib/errors/print-error.ts';
 import { makeDirectorySync } from '../../../lib/fs/make-directory.ts';
 import { fileProblem } from '../../../lib/fs/text-file.ts';
 import {
@@ -165,7 +165,7 @@ export async function loadImages(cluster: DriverCluster, command: Command): Prom
   let exitCode = 0;
   for (const argument of files) {
     const loading = withImageArchive(argument, (file, own) => load(argument, file, tag ?? own), cluster.record.driver);
-    const code = await loading.catch((error: unknown) => console.error(`skiff: ${messageOf(error)}`));
+    const code = await loading.catch(printError);
     if (code !== 0) exitCode = 1;
   }
   return exitCode;

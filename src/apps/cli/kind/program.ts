@@ -3,6 +3,7 @@ import { Command, CommanderError } from 'commander';
 import { namingFlag, parseWait } from '../../../kube/component-base/cli/usage-error.ts';
 import { listOption } from '../../../kube/component-base/cli/values.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
+import { printError } from '../../../lib/errors/print-error.ts';
 import {
   type BuildOptions,
   type CreateOptions,
@@ -222,7 +223,7 @@ export async function runKind(args: readonly string[]): Promise<void> {
   try {
     await kindProgram().parseAsync(args.length > 0 ? asCommanderArgs(args) : ['--help'], { from: 'user' });
   } catch (error) {
-    if (!(error instanceof CommanderError)) console.error(`ERROR: ${messageOf(error)}`);
+    if (!(error instanceof CommanderError)) printError(error, 'ERROR');
     process.exitCode = error instanceof CommanderError && error.exitCode === 0 ? 0 : 1;
   } finally {
     clearInterval(keepAlive);
