@@ -9,6 +9,7 @@ import { spawn as spawnCommand } from 'cross-spawn';
 import { isErrno } from '../../lib/errors/errno.ts';
 import { messageOf } from '../../lib/errors/message-of.ts';
 import { entryFile } from '../../lib/process/entry-file.ts';
+import { programsOn } from '../../lib/process/find-program.ts';
 import { exitStatusOf } from '../../lib/process/run-in-foreground.ts';
 import { killTree } from './kill-tree.ts';
 import { processTime } from './process-table.ts';
@@ -49,10 +50,15 @@ export class CannotRun extends Error {
   /** As a shell reports it: 127 for a missing program, otherwise 126. */
   readonly status: number;
 
-  constructor(program: string, cause: unknown) {
+  constructor(program: string, cause: unknown, { env, cwd = '.' }: CommandOptions) {
     const isMissing = isErrno(cause, 'ENOENT');
     const reason = isErrno(cause, 'EACCES') ? 'it is not an executable file' : messageOf(cause);
-    super(`cannot run "${program}": ${isMissing ? 'there is no such program; check its name and PATH' : reason}`);
+    // The kernel reports a missing interpreter like a missing program.
+    const [found] = programsOn(program.includes('/') ? cwd : (env.PATH ?? ''), program);
+    const missing = found
+      ? 'its interpreter does not exist; check its "#!" line, which must not end with CR LF'
+      : 'there is no such program; check its name and PATH';
+    super(`cannot run "${program}": ${isMissing ? missing : reason}`);
     this.status = isMissing ? 127 : 126;
   }
 }
@@ -152,6 +158,6 @@ async function launch(
     return { stdout, stderr, exited, signal, kill };
   } catch (error) {
     track(undefined);
-    throw new CannotRun(program, error);
+    throw new CannotRun(program, error, { env, cwd });
   }
 }

@@ -38,6 +38,14 @@ test('gives the command a cluster with the manifests, and names the waiting pods
   expect(existsSync(readFileSync(report, 'utf8'))).toBe(false);
 });
 
+test('tells a missing interpreter from a missing program', async () => {
+  writeFileSync(join(dir, 'script'), '#!/absent\n', { mode: 0o755 });
+  expect(await run({ command: [join(dir, 'script')] })).toEqual({
+    status: 127,
+    said: [expect.stringContaining('its interpreter does not exist')],
+  });
+});
+
 test('reports a missing program with status 127', async () => {
   expect(await run({ command: [join(dir, 'absent')] })).toEqual({
     status: 127,
