@@ -25,3 +25,15 @@ test('slow pods are named once, with one piece of advice, and killed ones at the
     'Warning: not stopped gracefully: a/db (no answer).',
   ]);
 });
+
+test('advises no timeout that would be longer than the wait', async () => {
+  const clock = new FakeClock();
+  const lines: string[] = [];
+  const report = new StopReport({ clock, say: (text) => lines.push(text), detail() {}, hasTimeout: false });
+  report.stopping(pod('a/late'), 1);
+  report.stopping(pod('a/brief'), 7);
+  await clock.advance(2000);
+  expect([...lines, ...report.finish()]).toEqual([
+    'Waiting for pods to stop: a/brief (up to 5 s), a/late (being killed).',
+  ]);
+});

@@ -6,6 +6,7 @@ import { abbreviate } from './abbreviate.ts';
 const TICK_MS = 1_000;
 /** Most pods stop sooner, and are not worth a line. */
 const QUIET_MS = 2_000;
+const ADVISED_SECONDS = 5;
 
 export interface StopReportOptions {
   readonly clock: Clock;
@@ -55,17 +56,17 @@ export class StopReport implements StopObserver {
     this.#timer = clock.after(TICK_MS, () => this.#tick());
     const now = clock.now();
     const longestFirst = [...this.#waiting].sort(([, a], [, b]) => b.until - a.until);
-    const left = (until: number) => `up to ${Math.max(0, Math.ceil((until - now) / 1000))} s`;
+    const left = (until: number) => (until > now ? `up to ${Math.ceil((until - now) / 1000)} s` : 'being killed');
     const [first] = longestFirst;
     if (first) detail(`${longestFirst.length} stopping, ${left(first[1].until)}`);
     const slow = longestFirst.filter(([, { since, isNamed }]) => !isNamed && now - since >= QUIET_MS);
     if (slow.length === 0) return;
     for (const [, state] of slow) state.isNamed = true;
     say(`Waiting for pods to stop: ${abbreviate(slow.map(([{ name }, { until }]) => `${name} (${left(until)})`))}.`);
-    if (!hasTimeout && !this.#hasAdvised)
-      say(
-        'A container that ignores SIGTERM takes all of that time. To kill them sooner, which loses what they have not saved, press Ctrl-C and repeat the command with --timeout=5s.',
-      );
+    if (hasTimeout || this.#hasAdvised || slow.every(([, { until }]) => until - now <= ADVISED_SECONDS * 1000)) return;
+    say(
+      `A container that ignores SIGTERM takes all of that time. To kill them sooner, which loses what they have not saved, press Ctrl-C and repeat the command with --timeout=${ADVISED_SECONDS}s.`,
+    );
     this.#hasAdvised = true;
   }
 }
