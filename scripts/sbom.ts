@@ -23,15 +23,18 @@ type Component = ReturnType<typeof componentOf>;
 function documentOf(all: readonly Component[]): string {
   const unique = new Map(all.map((component) => [component.purl, component]));
   const components = [...unique.keys()].sort().map((purl) => unique.get(purl));
-  const metadata = { component: { ...componentOf(packageJson), type: 'application' } };
+  // Skiff's name on npm belongs to another project, whose advisories a package URL would select.
+  const metadata = { component: { ...componentOf(packageJson), type: 'application', purl: undefined } };
   return `${JSON.stringify({ bomFormat: 'CycloneDX', specVersion: '1.5', version: 1, metadata, components }, null, 2)}\n`;
 }
 
 const readJson = (file: string) => JSON.parse(readFileSync(file, 'utf8'));
 
-/** Lists the npm packages that `inputs` belong to. */
-export const sbomOf = (inputs: readonly string[]): string =>
-  documentOf(packageDirectories(inputs).map((directory) => componentOf(readJson(join(directory, 'package.json')))));
+/** Lists the npm packages that `inputs` belong to, and those in the `unpacked` directories. */
+export const sbomOf = (inputs: readonly string[], unpacked: readonly string[] = []): string =>
+  documentOf(
+    [...packageDirectories(inputs), ...unpacked].map((dir) => componentOf(readJson(join(dir, 'package.json')))),
+  );
 
 export const mergeSboms = (files: readonly string[]): string =>
   documentOf(files.flatMap((file): Component[] => readJson(file).components));

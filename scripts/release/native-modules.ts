@@ -66,8 +66,8 @@ export async function addNativeModules(modules: string, cpus: readonly string[],
     write(`${name}/package.json`, JSON.stringify({ name, version: lockedVersion(name), main }));
   }
   write('THIRD-PARTY-NOTICES.txt', thirdPartyNotices(inputs));
-  write('sbom.cdx.json', sbomOf(inputs));
 
+  const unpacked: string[] = [];
   for (const cpu of cpus) {
     const dirs = nativeDirs(cpu);
     const lmdb = fetchPackage(`@lmdb/lmdb-linux-${cpu}`, work);
@@ -76,5 +76,7 @@ export async function addNativeModules(modules: string, cpus: readonly string[],
     // Skiff only calls glibc through koffi.
     const koffi = fetchPackage(`@koromix/koffi-linux-${cpu}`, work);
     write(join(dirs.koffi, 'koffi.node'), readFileSync(join(koffi, `linux_${cpu}/koffi.node`)));
+    unpacked.push(lmdb, koffi);
   }
+  write('sbom.cdx.json', sbomOf(inputs, unpacked));
 }
