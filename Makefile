@@ -1,6 +1,7 @@
 # Two commands are all the set-up there is: `make up` and `make test`.
 NODE := node_modules/.bin/node
-RELEASE_ARGS = $(if $(JOBS),--jobs=$(JOBS)) $(if $(filter-out 0,$(KEEP)),--keep) $(PARTS)
+KEEP_FLAG = $(if $(filter-out 0 1,$(KEEP)),$(error KEEP must be 0 or 1, not "$(KEEP)"),$(if $(filter 1,$(KEEP)),--keep))
+RELEASE_ARGS = $(if $(JOBS),--jobs=$(JOBS)) $(KEEP_FLAG) $(PARTS)
 
 .PHONY: up down test test-unit test-integration test-e2e test-long test-vm test-release test-release-results coverage check docs docs-serve install install-docs install-npm install-test build dist bench clean
 

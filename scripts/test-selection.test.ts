@@ -20,6 +20,9 @@ test('the suites that run the command need a build', () => {
 test.for([
   ['--long', 'Unknown suite "--long"'],
   ['unit src/kubelet', 'not "src/kubelet"'],
+  ['unit test/plan-differential', 'Its tests are in the suite integration'],
+  ['integration src/lib/process', 'Its tests are in the suite unit'],
+  ['unit src/lib/validate.ts', 'Name a test file'],
   ['unit ..', 'of this checkout'],
   ['unit src/lib src/kube', 'one folder or file'],
 ])('"%s" is refused', ([line = '', message]) => {

@@ -1,6 +1,7 @@
 // Turns the arguments of scripts/test.ts into Vitest's.
-import { statSync } from 'node:fs';
-import { relative, resolve } from 'node:path';
+import { globSync, statSync } from 'node:fs';
+import { relative, resolve, sep } from 'node:path';
+import { projects as definitions } from '../vitest.config.ts';
 
 export interface Selection {
   readonly project: string;
@@ -10,7 +11,7 @@ export interface Selection {
 }
 
 const withProcesses = ['e2e', 'long', 'vm'];
-const projects = ['unit', 'integration', 'reference', ...withProcesses];
+const projects = Object.keys(definitions);
 
 /** Reads PROJECT [--coverage] [PATH], where PATH is relative to `root`. Throws on bad input. */
 export function selectTests([project = '', ...rest]: readonly string[], root: string): Selection {
@@ -20,6 +21,11 @@ export function selectTests([project = '', ...rest]: readonly string[], root: st
   // Vitest would ignore a path without tests as long as another one has some.
   if (others.length > 0) throw new Error('DIR takes one folder or file. Name a folder that contains them all.');
   const filter = path === undefined ? '' : filterOf(path, root);
+  if (filter && !hasTests(project, filter, root)) {
+    const other = projects.find((one) => hasTests(one, filter, root));
+    const remedy = other ? `Its tests are in the suite ${other}` : 'Name a test file, or a folder with tests';
+    throw new Error(`The suite ${project} has no tests in ${path}. ${remedy}.`);
+  }
   const folder = filter.replace(/[^/]*$/, '') || 'src/';
   const coverage = rest.includes('--coverage') ? ['--coverage', `--coverage.include=${folder}**/*.ts`] : [];
   return {
@@ -36,4 +42,11 @@ function filterOf(path: string, root: string): string {
   if (!stats || name.startsWith('..'))
     throw new Error(`DIR must be a folder or file of this checkout, such as src/node/kubelet, not "${path}".`);
   return stats.isDirectory() && name !== '' ? `${name}/` : name;
+}
+
+function hasTests(project: string, filter: string, root: string): boolean {
+  const { include = [], exclude } = definitions[project] ?? {};
+  return globSync(include, { cwd: root, exclude }).some((file) =>
+    file.replaceAll(sep, '/').startsWith(filter.replaceAll(sep, '/')),
+  );
 }
