@@ -47,7 +47,7 @@ export function judgePeers(
     refused,
     lost,
   } = Object.groupBy(peers.slice(0, errors.length), (_, i) => outcomes[errors[i] ?? ''] ?? 'lost');
-  const remedy = `Check that the node is running. Allow UDP ${vxlanPort} (VXLAN) between the machines, in a cloud's firewall too, and upgrade Skiff on both. Across NAT, use --pod-routing wireguard. "skiff logs agent" says if a kernel lacks VXLAN.`;
+  const remedy = `Check that the node is running. Allow UDP ${vxlanPort} (VXLAN) between the machines, in a cloud's firewall too, and upgrade Skiff on both. Across NAT, and for another machine's workers, use --pod-routing wireguard. "skiff logs agent" says if a kernel lacks VXLAN.`;
   if (lost)
     return [{ name, healthy: false, message: `pods cannot reach the pod network of ${namesOf(lost)}${over}`, remedy }];
   if (refused) {
