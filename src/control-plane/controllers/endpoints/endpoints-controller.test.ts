@@ -72,6 +72,24 @@ test('separates ready and not-ready addresses', async () => {
   expect((await web()).subsets?.[0]?.addresses).toBeUndefined();
 });
 
+test('leaves Endpoints as they are if only their order differs, as after a takeover from Kubernetes', async () => {
+  await pod('a', '10.244.0.5');
+  await pod('b', '10.244.0.6');
+  // It lacks the named port, so there are two subsets.
+  await cluster.create(pods, podDraft('c', { nodeName: 'n1' }, { labels: { app: 'web' } }));
+  await cluster.report('c', running('10.244.0.7', true));
+  await cluster.create(services, service());
+  const written = await web();
+  expect(written.subsets).toHaveLength(2);
+  const subsets = written.subsets?.map((one) => ({ ...one, addresses: one.addresses?.toReversed() })).toReversed();
+  const reordered = await cluster.client.resource(endpoints).update({ ...written, subsets });
+  await cluster.quiet();
+  const body = { metadata: { annotations: { a: 'b' } } };
+  await cluster.client.resource(services).patch(NAMESPACE, 'web', { type: 'merge', body });
+  await cluster.quiet();
+  expect(await web()).toEqual(reordered);
+});
+
 test('a headless Service without ports has only addresses', async () => {
   await cluster.create(services, service({ clusterIP: 'None', ports: [], publishNotReadyAddresses: true }));
   await pod('a', '10.244.0.5', false);

@@ -28,7 +28,7 @@ import { SliceTracker } from '../endpointslice/slice-tracker.ts';
 import { TRIGGER_TIME, TriggerTimes } from '../endpointslice/trigger-time.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { startReconciler } from '../shared/start.ts';
-import { type PodPorts, packSubsets, truncate } from './subsets.ts';
+import { areSameSubsets, type PodPorts, packSubsets, truncate } from './subsets.ts';
 
 const WORKERS = 5;
 const MANAGED_BY = 'endpoints.kubernetes.io/managed-by';
@@ -122,7 +122,7 @@ class EndpointsController {
     const known = current?.metadata.annotations ?? {};
     if (
       current &&
-      deepEqual(current.subsets ?? [], subsets) &&
+      areSameSubsets(current.subsets ?? [], subsets) &&
       deepEqual(current.metadata.labels, labels) &&
       known[OVER_CAPACITY] === overCapacity
     ) {

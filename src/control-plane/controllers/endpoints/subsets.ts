@@ -1,5 +1,6 @@
 import type { EndpointAddress, EndpointPort, EndpointSubset } from '../../../kube/api/core/v1.gen.ts';
 import { stableStringify } from '../../../kube/api/helpers/template-hash.ts';
+import { deepEqual } from '../../../kube/schema/json/equal.ts';
 import { getOrCreate } from '../../../lib/collections/get-or-create.ts';
 
 /** One pod with its ports. Pods that have the same ports should share the list. */
@@ -55,6 +56,22 @@ export function packSubsets(pods: readonly PodPorts[]): EndpointSubset[] {
       ...(group.ports.size > 0 && { ports: [...group.ports].sort(byKey).map(([, port]) => port) }),
     };
   });
+}
+
+/** Order does not count, because kube-controller-manager sorts by hashes, and its objects need no rewrite. */
+export const areSameSubsets = (a: readonly EndpointSubset[], b: readonly EndpointSubset[]): boolean =>
+  deepEqual(a, b) || deepEqual(inOneOrder(a), inOneOrder(b));
+
+function inOneOrder(subsets: readonly EndpointSubset[]) {
+  const sorted = <T>(items: readonly T[], keyOf: (item: T) => string) =>
+    items.map((item) => [keyOf(item), item] as const).sort(byKey);
+  const each = subsets.map(({ addresses = [], notReadyAddresses = [], ports = [] }) => ({
+    addresses: sorted(addresses, addressKey),
+    notReadyAddresses: sorted(notReadyAddresses, addressKey),
+    ports: sorted(ports, (port) => stableStringify(port)),
+  }));
+  // Each port is in one subset.
+  return sorted(each, ({ ports }) => ports[0]?.[0] ?? '');
 }
 
 /** Maximum addresses in an Endpoints object. */
