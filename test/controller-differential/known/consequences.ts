@@ -138,12 +138,16 @@ function endpointsOfPods({ peer, skiff, before }: Context): Expectation[] {
   ];
 }
 
+export function selectedByBudget(side: Outcome): string[] {
+  const selectsAll = JSON.stringify(at(side, BUDGET, 'spec.selector')) === '{}';
+  return ofKind(side, 'Pod').filter((pod) => selectsAll || at(side, pod, 'metadata.labels.app') === 'web');
+}
+
 export function budgetOfPods({ skiff }: Context): Expectation[] {
   const [minAvailable, maxUnavailable] = ['minAvailable', 'maxUnavailable'].map((one) =>
     at(skiff, BUDGET, ['spec', one]),
   );
-  const selectsAll = JSON.stringify(at(skiff, BUDGET, 'spec.selector')) === '{}';
-  const pods = ofKind(skiff, 'Pod').filter((pod) => selectsAll || at(skiff, pod, 'metadata.labels.app') === 'web');
+  const pods = selectedByBudget(skiff);
   const scale = count(skiff, 'Deployment/web', 'spec.replicas') + count(skiff, 'StatefulSet/web', 'spec.replicas');
   const expectedPods = typeof minAvailable === 'number' || pods.length === 0 ? pods.length : scale;
   const desiredHealthy =

@@ -317,6 +317,9 @@ export const deliberate = {
       when(
         ofKind(before, 'Job').some((job) => !at(peer, job) && hasFinished(peer, job) && !hasFinished(before, job)) &&
           at(peer, CRON) &&
+          ['successful', 'failed'].some(
+            (outcome) => count(peer, CRON, `spec.${outcome}JobsHistoryLimit`) <= ofKind(peer, 'Job').length,
+          ) &&
           !deletes(steps, 'Job'),
         reports(`${CRON} Normal SawCompletedJob from cronjob-controller`),
         omits(`${CRON} Normal MissingJob from cronjob-controller`),

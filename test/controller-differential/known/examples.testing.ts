@@ -17,6 +17,8 @@ export interface Example {
   readonly steps?: Round;
   /** Changes all three so that the rule no longer applies. */
   readonly miss: Fields;
+  /** Other rounds that it must not excuse, by name. Their parts replace the example's. */
+  readonly misses?: Readonly<Record<string, Partial<Example>>>;
 }
 
 const [SET, DEPLOYMENT, DAEMONS, CRON] = ['StatefulSet/web', 'Deployment/web', 'DaemonSet/web', 'CronJob/web'];
@@ -128,6 +130,11 @@ export const examples: Record<keyof typeof rules, Example> = {
     peer: event(completed),
     skiff: { events: { 0: completed, 1: `${CRON} Normal SawCompletedJob from cronjob-controller` } },
     miss: event(completed),
+    misses: {
+      'room in the history': {
+        all: { [CRON]: { spec: { successfulJobsHistoryLimit: 1, failedJobsHistoryLimit: 1 } } },
+      },
+    },
   },
   scaledDown: {
     all: {
@@ -168,6 +175,9 @@ export const examples: Record<keyof typeof rules, Example> = {
     all: { [FIRST]: { revision: 1, data: { creationTimestamp: null, image: 'a' } } },
     peer: { [SECOND]: { revision: 2, data: { image: 'a' } } },
     miss: { [FIRST]: { 'data.image': 'b' } },
+    misses: {
+      'an earlier revision that keeps its number': { peer: { [SECOND]: { revision: 3, data: { image: 'a' } } } },
+    },
   },
   adoptedPod: {
     all: {
@@ -186,9 +196,11 @@ export const examples: Record<keyof typeof rules, Example> = {
   },
   triggerTime: {
     all: { [SLICE]: {} },
+    before: { [SLICE]: { ports: [] } },
     skiff: { [SLICE]: timed },
     steps: [{ do: 'start' }],
     miss: { [SLICE]: { [OWNERS]: [{ kind: 'Endpoints' }] } },
+    misses: { 'no write': { before: {} }, "a write that follows a pod's end": { steps: [{ do: 'stop' }] } },
   },
   keptTriggerTime: {
     before: { 'EndpointSlice/earlier': { 'metadata.uid': SLICE } },
@@ -202,6 +214,7 @@ export const examples: Record<keyof typeof rules, Example> = {
     peer: { [SLICE]: timed },
     steps: [{ do: 'report', target: { kind: 'Pod', nth: 0 }, state: 0 }],
     miss: { [POD]: { 'status.podIP': '$IP' } },
+    misses: { 'no end': { steps: [{ do: 'report', target: { kind: 'Pod', nth: 0 }, state: 'ready' }] } },
   },
   failedByDeletion: {
     all: { [JOB]: terminating },
@@ -210,10 +223,27 @@ export const examples: Record<keyof typeof rules, Example> = {
     miss: { [POD]: ownedBy(JOB) },
   },
   budgetEvents: {
-    all: { [POD]: ownedBy(OLD) },
+    all: { [BUDGET]: {}, [POD]: ownedBy(OLD) },
     before: { [POD]: { [OWNERS]: undefined } },
     peer: event(`${BUDGET} Warning UnmanagedPods from controllermanager`),
     miss: { [POD]: ownedBy(OLD) },
+    misses: {
+      'a budget that stays without pods': {
+        all: { [BUDGET]: {} },
+        before: {},
+        peer: event(`${BUDGET} Normal NoPods from controllermanager`),
+      },
+      'a pod that stays without an owner': {
+        all: { [BUDGET]: {}, [POD]: { 'metadata.labels.app': 'web' } },
+        before: { [POD]: ownedBy(OLD) },
+      },
+      'a count that keeps failing': {
+        all: { [BUDGET]: condition({ reason: 'SyncFailed' }) },
+        peer: event(`${BUDGET} Warning CalculateExpectedPodCountFailed from controllermanager`),
+        steps: [{ do: 'delete', target: { kind: 'Deployment', name: 'web' } }],
+      },
+      'no budget': { all: { [POD]: ownedBy(OLD) } },
+    },
   },
   failedBudget: {
     all: {
@@ -222,6 +252,17 @@ export const examples: Record<keyof typeof rules, Example> = {
     },
     skiff: { [BUDGET]: condition({ message: 'found no controllers for pod "a"' }) },
     miss: { [POD]: { [OWNERS]: undefined } },
+    misses: {
+      'other counts without a pass': {
+        all: {
+          [BUDGET]: {
+            ...condition({ reason: 'SyncFailed', message: 'found no controllers' }),
+            'status.expectedPods': 2,
+          },
+        },
+        skiff: { [BUDGET]: { 'status.expectedPods': 1 } },
+      },
+    },
   },
   terminatingJob: {
     all: { [JOB]: terminating, [POD]: ownedBy(JOB) },
@@ -229,9 +270,10 @@ export const examples: Record<keyof typeof rules, Example> = {
     miss: { [JOB]: staying },
   },
   missingJob: {
-    before: { [CRON]: terminating },
+    before: { [CRON]: { ...terminating, 'status.active': [{}] } },
     peer: event(`${CRON} Normal MissingJob from cronjob-controller`),
     miss: { [CRON]: staying },
+    misses: { 'no Job': { before: { [CRON]: terminating } } },
   },
   replacedRun: {
     all: { [CRON]: { 'spec.concurrencyPolicy': 'Replace' }, extremes: { activePods: 1, podsCreated: 1 } },
@@ -248,6 +290,12 @@ export const examples: Record<keyof typeof rules, Example> = {
     all: { [CLAIM]: { 'status.phase': 'Lost' }, limited: { 0: `${CLAIM} Warning` } },
     skiff: event(`${CLAIM} Warning ClaimLost from persistentvolume-controller`),
     miss: { limited: { 0: `${CLAIM} Normal` } },
+    misses: {
+      'provisioning without a class': {
+        all: { [CLAIM]: { 'status.phase': 'Pending' }, limited: { 0: `${CLAIM} Warning` } },
+        skiff: event(`${CLAIM} Warning ProvisioningFailed from persistentvolume-controller`),
+      },
+    },
   },
   reservedVolumes: {
     all: { [VOLUME]: reserved, 'PersistentVolume/b': reserved, [CLAIM]: { 'spec.volumeName': 'b' } },
@@ -286,5 +334,6 @@ export const examples: Record<keyof typeof rules, Example> = {
     peer: { [DEPLOYMENT]: condition({ type: 'Progressing', message: 'Created new replica set "a"' }) },
     skiff: { [DEPLOYMENT]: condition({ type: 'Progressing', message: 'ReplicaSet "a" is progressing.' }) },
     miss: { [DEPLOYMENT]: { 'status.conditions.0.type': 'Available' } },
+    misses: { 'an earlier ReplicaSet': { all: { 'ReplicaSet/a': {} } } },
   },
 };

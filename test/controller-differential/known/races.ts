@@ -4,7 +4,7 @@ import { deepEqual } from '../../../src/kube/schema/json/equal.ts';
 import { valueAt, withValue } from '../../differential/json-paths.ts';
 import type { Step } from '../steps.ts';
 import type { Outcome } from '../view.ts';
-import { otherPods } from './consequences.ts';
+import { otherPods, selectedByBudget } from './consequences.ts';
 import {
   at,
   BUDGET,
@@ -44,16 +44,42 @@ export const failureTarget = {
 const endpointsOf = (side: Outcome) => [...ofKind(side, 'Endpoints'), ...ofKind(side, 'EndpointSlice')];
 const hasNoTriggerTime = (step: Step) => ['stop', 'evict', 'resync'].includes(step.do) || deletes([step], 'Pod');
 
+const hasFailed = (side: Outcome) => at(side, BUDGET, 'status.conditions.0.reason') === 'SyncFailed';
+const untimed = (side: Outcome, key: string) => withValue(at(side, key), TRIGGER_TIME, undefined);
+
+/** The events that the spec of a claim in this phase can cause. */
+function eventsOfClaim(side: Outcome, claim: string): string[] {
+  const phase = at(side, claim, 'status.phase');
+  if (phase === 'Lost') return ['Warning ClaimLost', 'Warning ClaimMisbound'];
+  if (phase !== 'Pending') return [];
+  if (at(side, claim, 'spec.volumeName')) return ['Warning FailedBinding', 'Warning VolumeMismatch'];
+  const isReserved = ofKind(side, 'PersistentVolume').some(
+    (one) => at(side, one, 'spec.claimRef.name') === nameOf(claim),
+  );
+  const ofClass = [
+    'Normal ExternalProvisioning',
+    'Normal WaitForFirstConsumer',
+    'Normal WaitForPodScheduled',
+    'Warning ProvisioningFailed',
+  ];
+  return [
+    ...(at(side, claim, 'spec.storageClassName') ? ofClass : ['Normal FailedBinding']),
+    ...(isReserved ? ['Warning VolumeMismatch'] : []),
+  ];
+}
+
 export const races = {
   triggerTime: {
     reason: "The peer's write of endpoints loses its trigger time if it is retried or repeated.",
-    expects: ({ peer, steps }) =>
+    expects: ({ peer, before, steps }) =>
       endpointsOf(peer).flatMap((key) =>
         // A mirrored slice never has one.
         when(
           !at(peer, key, TRIGGER_TIME) &&
             at(peer, key, `${OWNERS}.0.kind`) !== 'Endpoints' &&
-            !steps.every(hasNoTriggerTime),
+            !steps.every(hasNoTriggerTime) &&
+            // Aliases can hide that the endpoints changed with their pods.
+            [key, ...ofKind(peer, 'Pod')].some((one) => !deepEqual(untimed(before, one), untimed(peer, one))),
           has(key, TRIGGER_TIME, '$TIME'),
         ),
       ),
@@ -61,7 +87,6 @@ export const races = {
   keptTriggerTime: {
     reason: 'Unchanged endpoints keep their trigger time. Kubernetes 1.34 writes a slice without ports at every sync.',
     expects({ peer, before }) {
-      const untimed = (side: Outcome, key: string) => withValue(at(side, key), TRIGGER_TIME, undefined);
       // A slice's key depends on its place among the others.
       return endpointsOf(peer).flatMap((key) =>
         endpointsOf(before)
@@ -75,14 +100,15 @@ export const races = {
     expects({ peer, before, steps }) {
       const running = (side: Outcome) => ofKind(side, 'Pod').filter((pod) => at(side, pod, 'status.podIP')).length;
       return when(
-        steps.some((step) => step.do === 'report') && running(peer) < running(before),
+        steps.some((step) => step.do === 'report' && step.state !== 'ready' && step.state !== 'unready') &&
+          running(peer) < running(before),
         ...endpointsOf(peer).map((key) => lacks(key, TRIGGER_TIME)),
       );
     },
   },
   budgetEvents: {
     reason: 'A budget reports pods between two owners, or their absence, only if it is reconciled in that moment.',
-    expects({ peer, before, steps }) {
+    expects({ peer, skiff, before, steps }) {
       const [earlier, now] = [before, peer].map(
         (side) => ofKind(side, 'Pod').filter((pod) => !ownerOf(side, pod)).length,
       );
@@ -91,11 +117,16 @@ export const races = {
         (kind) => deletes(steps, kind),
       );
       const event = (reason: string) => mayReport(`${BUDGET} ${reason} from controllermanager`);
-      return [
-        ...when(isAdopted, ...event('Warning UnmanagedPods')),
-        ...when(hasLostOwner, ...event('Warning CalculateExpectedPodCountFailed')),
-        ...when(peer.extremes.podsCreated >= ofKind(peer, 'Pod').length, ...event('Normal NoPods')),
-      ];
+      // A state that lasts until the end of the round must be reported.
+      const pods = selectedByBudget(peer);
+      const staysUnmanaged = pods.some((pod) => !ownerOf(peer, pod)) && !hasFailed(peer);
+      const areAllNew = pods.length > 0 && peer.extremes.podsCreated >= pods.length;
+      return when(
+        at(peer, BUDGET) ?? at(before, BUDGET),
+        ...when(isAdopted && !staysUnmanaged, ...event('Warning UnmanagedPods')),
+        ...when(hasLostOwner && !hasFailed(skiff), ...event('Warning CalculateExpectedPodCountFailed')),
+        ...when(areAllNew, ...event('Normal NoPods')),
+      );
     },
   },
   failedBudget: {
@@ -104,7 +135,9 @@ export const races = {
       const message = 'status.conditions.0.message';
       const owned = ofKind(peer, 'Pod').filter((pod) => ownerOf(peer, pod));
       const upTo = (field: string, least = 0) =>
-        Array.from({ length: Math.max(count(before, BUDGET, field), least) + 1 }, (_, n) => has(BUDGET, field, n));
+        hasFailed(before)
+          ? [has(BUDGET, field, at(before, BUDGET, field))]
+          : Array.from({ length: Math.max(count(before, BUDGET, field), least) + 1 }, (_, n) => has(BUDGET, field, n));
       // ReplicaSets count by themselves while they outlast their Deployment.
       const sizes = ofKind(before, 'ReplicaSet').reduce((sum, set) => sum + count(before, set, 'spec.replicas'), 0);
       return when(
@@ -163,7 +196,7 @@ export const races = {
     reason: 'A terminating CronJob may see its last Job go before it goes itself.',
     expects: ({ peer, before }) =>
       when(
-        isTerminating(before, 'CronJob/web') && !at(peer, 'CronJob/web'),
+        isTerminating(before, 'CronJob/web') && at(before, 'CronJob/web', 'status.active') && !at(peer, 'CronJob/web'),
         ...mayReport('CronJob/web Normal MissingJob from cronjob-controller'),
       ),
   },
@@ -203,20 +236,8 @@ export const races = {
     reason: 'The peer repeats the events of a waiting claim each second, until its rate limit drops those that follow.',
     expects: ({ peer, skiff }) =>
       ofKind(peer, 'PersistentVolumeClaim').flatMap((claim) => {
-        const reasons = {
-          Pending: [
-            'Normal ExternalProvisioning',
-            'Normal FailedBinding',
-            'Normal WaitForFirstConsumer',
-            'Normal WaitForPodScheduled',
-            'Warning FailedBinding',
-            'Warning ProvisioningFailed',
-            'Warning VolumeMismatch',
-          ],
-          Lost: ['Warning ClaimLost', 'Warning ClaimMisbound'],
-        }[String(at(skiff, claim, 'status.phase'))];
         const isLimited = (reason: string) => peer.limited?.includes(`${claim} ${reason.split(' ')[0]}`);
-        return (reasons ?? [])
+        return eventsOfClaim(skiff, claim)
           .filter(isLimited)
           .map((reason) => reports(`${claim} ${reason} from persistentvolume-controller`));
       }),
@@ -291,12 +312,12 @@ export const races = {
   newReplicaSet: {
     reason: "A new ReplicaSet counts as progress only if the Deployment's next pass sees a change of its pods.",
     diverges: true,
-    expects({ peer }) {
+    expects({ peer, before }) {
       const condition = conditionOf(peer, 'Deployment/web', 'Progressing');
       const [, name] =
         /^Created new replica set (.*)/.exec(`${at(peer, 'Deployment/web', `${condition}.message`)}`) ?? [];
       return when(
-        name,
+        name && !at(before, `ReplicaSet/${name.replaceAll('"', '')}`),
         has('Deployment/web', `${condition}.reason`, 'ReplicaSetUpdated'),
         has('Deployment/web', `${condition}.message`, `ReplicaSet ${name} is progressing.`),
       );

@@ -110,8 +110,10 @@ export const rollouts = {
     expects(context) {
       const { peer } = context;
       const [kept, dropped] = twinRevisions(context);
-      const [newest = '', previous] = newestFirst(peer);
-      const number = count(peer, previous === kept ? kept : newest, 'revision');
+      const numberOf = (key = '') => count(peer, key, 'revision');
+      const newest = numberOf(newestFirst(peer)[0]);
+      // A revision that was the newest keeps its number. An earlier one gets the next.
+      const number = at(peer, kept) && numberOf(kept) === newest - 1 ? newest - 1 : newest;
       const reused = at(peer, kept) ? has(kept, 'revision', number) : stays(context, kept, { revision: number });
       return when(dropped, lacks(dropped), reused);
     },

@@ -33,6 +33,8 @@ test.for(Object.entries(rules))('the rule %s excuses its example, and no near mi
   const example = new Map(Object.entries(examples)).get(name) ?? expect.unreachable('no example');
   expect(verdictOf(example)).toEqual({ known: [reason], unexplained: [] });
   expect(verdictOf(example, example.miss).unexplained, 'its near miss').not.toEqual([]);
+  for (const [miss, parts] of Object.entries(example.misses ?? {}))
+    expect(verdictOf({ ...example, ...parts }).unexplained, miss).not.toEqual([]);
 
   const [peer, skiff] = [outcomeOf(example.all, example.peer), outcomeOf(example.all, example.skiff)];
   const faults: Fields[] = [
@@ -49,8 +51,4 @@ test.for(Object.entries(rules))('the rule %s excuses its example, and no near mi
     { extremes: { podsCreated: 9 } },
   ];
   for (const fault of faults) expect(verdictOf(example, {}, fault).unexplained, JSON.stringify(fault)).not.toEqual([]);
-});
-
-test("a trigger time is not excused on a write that follows a pod's end", () => {
-  expect(verdictOf({ ...examples.triggerTime, steps: [{ do: 'stop' }] }).unexplained).toHaveLength(1);
 });
