@@ -60,6 +60,7 @@ export function compare(played: Case, peer: Observation | undefined, skiff: Obse
     const context: Context = {
       pod: theirs.pod,
       steps: played.steps.slice(0, step),
+      allSteps: played.steps,
       peer: viewOf(theirs, peer),
       skiff: viewOf(ours, skiff),
       looping,

@@ -1,11 +1,13 @@
-import { resolve } from 'node:path';
+import { basename, resolve } from 'node:path';
 import { allContainers } from '../../../src/kube/api/helpers/pod-containers.ts';
 import { isJsonObject } from '../../../src/kube/schema/json/json.ts';
+import { isMountPoint, isResized, mountAt } from './behaviour.ts';
 import {
   type Context,
   containerOf,
   derived,
   either,
+  fits,
   has,
   type KnownDifference,
   listOf,
@@ -33,14 +35,19 @@ const withoutTransfer = (request: string) =>
     ? request
     : request.replace(/\|(Accept-Encoding: gzip|Connection: close)/g, '');
 
-/** Whether the file is named like a directory on the way to a mount or subPath. */
-function isMountPoint(fact: string, { pod }: Context): boolean {
-  const name = /^inside \S+ file .*\/([^/]+)$/.exec(fact)?.[1] ?? '';
-  const paths = allContainers(pod).flatMap(({ volumeMounts = [], terminationMessagePath = '' }) => [
-    terminationMessagePath,
-    ...volumeMounts.map(({ mountPath, subPath = '' }) => `${mountPath}/${subPath}`),
-  ]);
-  return paths.some((path) => resolve('/', path).split('/').slice(2).includes(name));
+const fileName = (fact: string) => /^inside \S+ file .*\/([^/]+)$/.exec(fact)?.[1] ?? '';
+
+/** Whether the pod has given this cause for the end of its sandbox, or may give it in a later step. */
+function endsSandbox(cause: string, { pod, skiff, steps, allSteps }: Context): boolean {
+  if (cause === 'the pod is being deleted') return allSteps.some((step) => step.do === 'delete');
+  if (cause.startsWith('DeadlineExceeded: '))
+    return JSON.stringify([pod.spec, allSteps]).includes('"activeDeadlineSeconds"');
+  const isOver = steps.length === allSteps.length || fits(skiff['status.phase'], /^(Succeeded|Failed)$/);
+  return (isOver ? [skiff['status.phase']] : ['Succeeded', 'Failed']).some(
+    (phase) =>
+      fits(phase, /^(Succeeded|Failed)$/) &&
+      [`the pod's phase is ${phase}`, 'no container is left to run'].includes(cause),
+  );
 }
 
 /** Those that a user can observe are also in docs/differences.md. */
@@ -85,9 +92,20 @@ export const deliberate: readonly KnownDifference[] = [
   {
     reason: 'Mount points inside read-only volumes are made by Skiff, in a view of the volume if need be',
     matches: either(
-      onlySkiff(/^event Warning MountPointMissing \S+ The read-only volume at /),
+      ({ fact, peer }, context) => {
+        const [, volume, missing = ''] =
+          /^event Warning MountPointMissing \S+ The read-only volume at (.+) has no mount point for (.+?)\. The /.exec(
+            fact,
+          ) ?? [];
+        return (
+          !peer &&
+          !!volume &&
+          !!mountAt(volume, fact, context) &&
+          missing.split(', ').every((path) => isMountPoint(basename(path), context))
+        );
+      },
       derived(/^inside \S+ file /, (mode, context, fact) =>
-        isMountPoint(fact, context) ? mode.replace(/^(drwxr-.r-)t/, '$1x') : undefined,
+        isMountPoint(fileName(fact), context) ? mode.replace(/^(drwxr-.r-)t/, '$1x') : undefined,
       ),
       ({ fact, peer, skiff = '' }, context) => {
         const [, instance, kind = 'request', path = ''] =
@@ -143,7 +161,8 @@ export const deliberate: readonly KnownDifference[] = [
     matches: either(
       reworded(/^event Normal Created /, /Created container: \S+$/, /Container created$/),
       reworded(/^event Normal Started /, /Started container \S+$/, /Container started$/),
-      onlySkiff(/^event Normal ResizeStarted pod: Pod resize started: \{/),
+      (difference, context) =>
+        isResized(context) && onlySkiff(/^event Normal ResizeStarted pod: Pod resize started: \{/)(difference, context),
       reworded(/^event Normal ResizeCompleted /, /$/, /,"generation":\d+/),
       reworded(/^event Normal Pulled /, /$/, / and can be accessed by the pod$/),
     ),
@@ -151,11 +170,12 @@ export const deliberate: readonly KnownDifference[] = [
   {
     reason: 'Events say why a sandbox ends',
     matches: either(
-      onlySkiff(
-        /^event Normal StoppingSandbox pod: Stopping pod sandbox: (the pod is being deleted|the pod's phase is \w+|no container is left to run|DeadlineExceeded: .*)$/,
-      ),
+      ({ fact, peer }, context) => {
+        const cause = /^event Normal StoppingSandbox pod: Stopping pod sandbox: (.*)/.exec(fact)?.[1];
+        return !peer && !!cause && endsSandbox(cause, context);
+      },
       (difference, context) =>
-        context.steps.some((step) => step.do === 'kill the sandbox') &&
+        context.allSteps.some((step) => step.do === 'kill the sandbox') &&
         either(
           onlySkiff(/^event Warning SandboxLost pod: Pod sandbox lost: the container runtime reports it as not ready$/),
           onlyPeer(/^event Normal SandboxChanged /),
@@ -195,6 +215,6 @@ export const deliberate: readonly KnownDifference[] = [
   {
     reason: 'The kubelets leave different empty directories behind as mount points',
     matches: ({ fact, peer, skiff }, context) =>
-      !(peer && skiff) && `${peer ?? skiff}`.startsWith('d') && isMountPoint(fact, context),
+      !(peer && skiff) && `${peer ?? skiff}`.startsWith('d') && isMountPoint(fileName(fact), context),
   },
 ];

@@ -1,8 +1,16 @@
+import type { Container } from '../../../src/kube/api/core/v1.gen.ts';
 import { invalidRates } from '../../../src/kube/api/helpers/bandwidth.ts';
 import { allContainers } from '../../../src/kube/api/helpers/pod-containers.ts';
 import { podTotals } from '../../../src/kube/api/helpers/pod-resources.ts';
 import { quantityUnits } from '../../../src/kube/schema/scalars/quantity.ts';
-import { containersHeldBy, failingWith, rejectedBy, rejectionBy, sandboxHeldBy } from './progress.ts';
+import {
+  containersHeldBy,
+  failingWith,
+  rejectedByPeer,
+  rejectedBySkiff,
+  rejectionBy,
+  sandboxHeldBy,
+} from './progress.ts';
 import {
   ANY,
   type Context,
@@ -16,6 +24,7 @@ import {
   LOST,
   onlyPeer,
   onlySkiff,
+  statusOf,
 } from './rules.ts';
 
 /** Whether the pod asks for what Skiff has refused it for, and the machine gives cause. */
@@ -46,6 +55,19 @@ const startsDespite = (error: RegExp) => (context: Context) =>
     const shows = (state: string) => has(context.skiff, new RegExp(`\\[${name}\\]\\.state\\.${state}`));
     return shows('\\w+\\.startedAt=') && !shows('waiting');
   });
+
+/** Skiff refuses a container with this error, and each such container has what its message names. */
+const refusesOnly =
+  (error: RegExp, hasCause: (container: Container, message: string) => boolean) => (context: Context) => {
+    const refused = failingWith(error, 'skiff', context).map((name) => `logs.${name}`);
+    return (
+      refused.length > 0 &&
+      refused.every((fact) => {
+        const container = containerOf(fact, context);
+        return !!container && hasCause(container, statusOf(fact, context.skiff, 'state.waiting.message') ?? '');
+      })
+    );
+  };
 
 const HUGE_QUOTA = /cpu\.cfs_quota_us.{0,2}: invalid argument/i;
 const NO_MOUNT_POINT =
@@ -89,7 +111,7 @@ export const diverging: readonly KnownDifference[] = [
   {
     reason: 'A pod that asks for what the node cannot enforce is refused, before any other reason',
     when: (context) => deservesRefusal(context) && context.peer['status.reason'] !== context.skiff['status.reason'],
-    matches: either(rejectionBy('skiff'), rejectedBy('skiff')),
+    matches: either(rejectionBy('skiff'), rejectedBySkiff),
   },
   {
     reason: "A pod's AppArmor profile needs no AppArmor if every container overrides it with Unconfined",
@@ -98,7 +120,10 @@ export const diverging: readonly KnownDifference[] = [
       !skiff['status.reason'] &&
       !skiff['status.message'] &&
       allContainers(pod).every(({ securityContext }) => securityContext?.appArmorProfile?.type === 'Unconfined'),
-    matches: either(rejectionBy('peer'), rejectedBy('peer')),
+    matches: (difference, context) =>
+      /^CreateContainer \S+\.apparmor\./.test(difference.fact)
+        ? difference.skiff === 'Unconfined'
+        : either(rejectionBy('peer'), rejectedByPeer)(difference, context),
   },
   {
     reason: 'A pod with runAsGroup and no runAsUser starts, where containerd 1.6 refuses the sandbox of Kubernetes',
@@ -110,7 +135,12 @@ export const diverging: readonly KnownDifference[] = [
   },
   {
     reason: 'Binary data of a Secret is refused for a variable. Kubernetes 1.34 fails later, or cuts the value',
-    when: (context) => failingWith(BINARY, 'skiff', context).length > 0,
+    when: refusesOnly(BINARY, ({ env = [] }, message) =>
+      env.some(({ valueFrom }) => {
+        const { name, key } = valueFrom?.secretKeyRef ?? {};
+        return name === 'binary' && message.includes(` key ${key} in `);
+      }),
+    ),
     matches: containersHeldBy('skiff', BINARY),
   },
   {
@@ -133,7 +163,9 @@ export const diverging: readonly KnownDifference[] = [
   },
   {
     reason: 'A subPathExpr that expands to the whole volume is refused',
-    when: (context) => failingWith(WHOLE_VOLUME, 'skiff', context).length > 0,
+    when: refusesOnly(WHOLE_VOLUME, ({ volumeMounts = [] }, message) =>
+      volumeMounts.some(({ subPathExpr }) => message.startsWith(`subPathExpr "${subPathExpr}" `)),
+    ),
     matches: containersHeldBy('skiff', WHOLE_VOLUME),
   },
   {

@@ -41,6 +41,17 @@ const startsDespite = (error: string) => [
 ];
 const waitsFor = (error: string) => [`${A}.state.waiting.message = => ${error}`, `${A}.ready = true =>`];
 const awaitsVolume = ' event Warning FailedMount pod: no volume';
+const limitedSidecar = { ...sidecar, resources: memory };
+const deleted = { deletionTimestamp: 'TIME' };
+const resizes = [{ do: 'patch', subresource: 'resize', patch: {} }] as const;
+const KILLING = ' event Normal Killing a: x';
+const STOPPING = '+event Normal StoppingSandbox pod: Stopping pod sandbox:';
+const EXEC_ERROR = '+event Warning Unhealthy a: Readiness probe errored: failed to exec in container:';
+const unconfined = {
+  image: 'localhost:1/probe:root',
+  securityContext: { appArmorProfile: { type: 'Unconfined' } },
+} as const;
+const fullLog = (end: string) => `${'line\n'.repeat(79)}${end}`;
 const anotherContainer = 'status.containerStatuses[b].ready = true =>';
 
 /**
@@ -52,6 +63,7 @@ export const examples: readonly (readonly [string, string | Example, ...(string 
     'own records',
     `${CONFIG}.annotations.io.kubernetes.container.hash = 1 => 2`,
     `${CONFIG}.annotations.skiff.dev/host-ids = => 1`,
+    `${CONFIG}.annotations.skiff.dev/recursive-read-only = => ["/v"]`,
   ],
   ['leaves out values', `${CONFIG}.usernsOptions.mode = NODE =>`, `${CONFIG}.portMappings = [{"hostPort":1}] =>`],
   [
@@ -69,7 +81,8 @@ export const examples: readonly (readonly [string, string | Example, ...(string 
 
   [
     'unlimited init',
-    { facts: ['cgroup.memory.max = 4096 => max'], spec: { initContainers: [sidecar, {}] } },
+    { facts: ['cgroup.memory.max = 4096 => max'], spec: { initContainers: [limitedSidecar, {}] } },
+    { spec: { initContainers: [sidecar, {}] } },
     { spec: {} },
   ],
   [
@@ -79,6 +92,7 @@ export const examples: readonly (readonly [string, string | Example, ...(string 
       a: { env: [{ valueFrom: limitOf('s') }] },
       spec: { initContainers: [sidecar] },
     },
+    { spec: { initContainers: [limitedSidecar] } },
     { a: {} },
   ],
   [
@@ -88,27 +102,50 @@ export const examples: readonly (readonly [string, string | Example, ...(string 
       spec: { resources: memory, volumes: [{ downwardAPI: { items: [limitOf('a')] } }] },
     },
     `${IN} content /f = 968884224 => 1`,
+    { a: { resources: memory } },
   ],
   [
     'ContainersNotReady',
-    { facts: ['status.phase = Failed', 'status.conditions[Ready].reason = ContainersNotReady => PodFailed'] },
+    {
+      facts: ['status.phase = Failed', 'status.conditions[Ready].reason = ContainersNotReady => PodFailed'],
+      metadata: deleted,
+    },
+    { metadata: {} },
+    'StartContainer a#0.called = true',
     'status.phase = Pending',
   ],
   [
     'previous instance',
-    'logs.a&previous=true = previous terminated container => leavin',
+    { facts: ['logs.a&previous=true = previous terminated container => leavin'], a: { args: ['exit=1'] } },
+    { a: {} },
+    'logs.a&previous=true = previous terminated container =>',
+    `${A}.message = Error on reading termination message from logs => exiting\n`,
     `${A}.lastState.terminated.exitCode = => 1`,
   ],
-  ["hides a volume's", `${IN} file /v/d/a = => lrwx -> '../..data/d/a'`, `${IN} file /v/d/a = -rw =>`],
-  ['read a directory', `${A}.message = x: Error on reading termination log ROOT/pods/UID/volumes => x`],
+  [
+    "hides a volume's",
+    { facts: [`${IN} file /v/d/a = => lrwx -> '../..data/d/a'`], a: { volumeMounts: [{ mountPath: '/v/d' }] } },
+    { a: {} },
+    `${IN} file /v/d/a = => lrwx -> '../..data/d/b'`,
+    `${IN} file /v/d/a = -rw =>`,
+  ],
+  [
+    'read a directory',
+    {
+      facts: [`${A}.message = x: Error on reading termination log ROOT/pods/UID/volumes => x`],
+      a: { terminationMessagePath: '/v', volumeMounts: [{ mountPath: '/v' }] },
+    },
+    { a: { terminationMessagePath: '/v' } },
+  ],
   [
     'finds no address',
     {
       facts: [`+${IN} served GET / HTTP/1.1`],
       a: { lifecycle: { preStop: { httpGet: {} } } },
       spec: { hostNetwork: true },
-      metadata: { deletionTimestamp: 'TIME' },
+      metadata: deleted,
     },
+    `+${IN} served GET /other HTTP/1.1`,
     { spec: {} },
   ],
   [
@@ -116,7 +153,9 @@ export const examples: readonly (readonly [string, string | Example, ...(string 
     {
       facts: ['+event Normal Killing a: Container a failed liveness probe', 'StopContainer a#0 = 30 => 7'],
       a: { livenessProbe: { terminationGracePeriodSeconds: 7 } },
+      spec: { restartPolicy: 'Never' },
     },
+    { spec: { restartPolicy: 'Always' } },
     'StopContainer a#0 = 30 => 8',
   ],
   [
@@ -183,6 +222,7 @@ export const examples: readonly (readonly [string, string | Example, ...(string 
     `${IN} mount /v/a = => ext4 rw,relatime`,
     `${IN} mount /w = => ext4 ro,relatime`,
     `${IN} content /v/a = 1 =>`,
+    '+event Warning MountPointMissing a: The read-only volume at /w has no mount point for /w/a. The directories',
   ],
   [
     'IfPossible',
@@ -197,13 +237,22 @@ export const examples: readonly (readonly [string, string | Example, ...(string 
     'wording of',
     { facts: ['-event Normal Created a: Created container: a', '+event Normal Created a: Container created'] },
     '+event Normal Created b: Container created',
+    '+event Normal ResizeStarted pod: Pod resize started: {}',
   ],
   [
     'why a sandbox',
     {
-      facts: ['+event Warning SandboxLost pod: Pod sandbox lost: the container runtime reports it as not ready'],
+      facts: [
+        '+event Warning SandboxLost pod: Pod sandbox lost: the container runtime reports it as not ready',
+        'status.phase = Failed',
+        `${STOPPING} the pod's phase is Failed`,
+      ],
       steps: kills,
     },
+    'status.phase = Running',
+    `${STOPPING} the pod's phase is Succeeded`,
+    `${STOPPING} the pod is being deleted`,
+    `${STOPPING} DeadlineExceeded: x`,
     { steps: [] },
   ],
   [
@@ -258,7 +307,11 @@ export const examples: readonly (readonly [string, string | Example, ...(string 
   ],
   [
     'that is ending',
-    { facts: [`+${UNHEALTHY} Get "http://IP:80/": EOF`], a: PROBED },
+    { facts: [KILLING, `+${UNHEALTHY} Get "http://IP:80/": EOF`], a: PROBED },
+    { facts: [`+${UNHEALTHY} Get "http://IP:80/": no route to host`] },
+    { facts: [`+${UNHEALTHY} Get "http://IP:80/": EOF`, KILLING] },
+    { facts: [' event Normal Killing b: x', `+${UNHEALTHY} Get "http://IP:80/": EOF`] },
+    { facts: [KILLING, `${EXEC_ERROR} permission denied`], a: { readinessProbe: { exec: {} } } },
     `+${UNHEALTHY} 503`,
     `+${UNHEALTHY} Get "http://IP:81/": EOF`,
     '+event Warning Unhealthy a: Readiness probe errored in exec',
@@ -268,14 +321,25 @@ export const examples: readonly (readonly [string, string | Example, ...(string 
   ['killed sandbox', { facts: [` ${IN} served GET /`, '+inside a#1 served GET /'], steps: kills }, { steps: [] }],
   [
     'fewer rounds',
-    { facts: ['inside a#1 variable V = x', 'inside a#2 variable V = => x'], looping: new Set('a') },
+    {
+      facts: [
+        'inside a#1 variable V = x',
+        'inside a#2 variable V = => x',
+        'CreateContainer a#1.called = true',
+        `${A}.restartCount = several => 1`,
+      ],
+      looping: new Set('a'),
+    },
+    { facts: ['CreateContainer a#0.called = true', `${A}.restartCount = several => 0`] },
+    `${A}.restartCount = several => 3`,
+    'logs.a = stayin => leavin',
     { looping: new Set('b') },
   ],
   [
     'first probe',
     { facts: [`+${UNHEALTHY} dial tcp IP:80: connect: connection refused`], a: PROBED },
     `+${UNHEALTHY} dial tcp IP:81: connect: connection refused`,
-    { a: { ...PROBED, args: ['doomed'] } },
+    { a: { ...PROBED, args: ['doomed'] }, metadata: deleted },
     { a: { livenessProbe: { httpGet: { port: 80 } } } },
   ],
   [
@@ -318,12 +382,16 @@ export const examples: readonly (readonly [string, string | Example, ...(string 
   ],
   [
     'The end of a log',
+    `${A}.terminated.message = 1\n${fullLog('')} => ${fullLog('request <>\n')}`,
+    `${A}.terminated.message = 1\n${fullLog('2\n')} => ${fullLog('request <>\n')}`,
     `${A}.terminated.message = 1\n2\n3\n => 2\n3\nrequest <>\n`,
-    `${A}.terminated.message = 1\n2\n => 2\n3\nrequest <>\n`,
+    `${A}.terminated.message = 1\nrequest <>\n2\n => garbage\n`,
+    `${A}.terminated.message = 1\nrequest <>\n => garbage\n`,
   ],
   [
     'end of a resize',
-    '+event Normal ResizeCompleted pod: Pod resize completed: {}',
+    { facts: ['+event Normal ResizeCompleted pod: Pod resize completed: {}'], steps: resizes },
+    { steps: [] },
     'status.conditions[PodResizeInProgress].status = => True',
   ],
   [
@@ -333,7 +401,12 @@ export const examples: readonly (readonly [string, string | Example, ...(string 
   ],
   [
     'for its turn',
-    { facts: ['StopContainer s#0 = 2', 'StopContainer s#0 after = a#0,b#0 => a#0'] },
+    {
+      facts: ['StopContainer s#0 = 2', 'StopContainer a#0 = 2', 'StopContainer s#0 after = a#0,b#0 => a#0'],
+      spec: { initContainers: [sidecar] },
+    },
+    { spec: { initContainers: [{ name: 's' }] } },
+    'StopContainer s#0 after = a#0 => a#0,c#0',
     'StopContainer s#0 = 30',
   ],
 
@@ -423,20 +496,43 @@ export const examples: readonly (readonly [string, string | Example, ...(string 
   [
     'Unconfined',
     {
-      facts: ['status.reason = AppArmor =>', 'status.phase = Failed => Running'],
-      a: { securityContext: { appArmorProfile: { type: 'Unconfined' } } },
+      facts: [
+        'status.reason = AppArmor =>',
+        'status.phase = Failed => Running',
+        `${A}.state.running.startedAt = => TIME`,
+        `${CONFIG}.linux.securityContext.apparmor.profileType = => Unconfined`,
+      ],
+      a: unconfined,
     },
+    {
+      facts: [
+        'status.reason = AppArmor =>',
+        'status.phase = Failed => Pending',
+        `${A}.state.waiting.reason = => CreateContainerError`,
+      ],
+    },
+    `+${FAILED} apparmor is not supported`,
+    `${A}.lastState.terminated.exitCode = => 1`,
+    'status.conditions[Ready].status = => True',
+    '+setback the start time changed',
     { a: {} },
   ],
   [
     'runAsGroup',
     { facts: [`-${NO_SANDBOX} x is specified without user`, 'status.podIP = => POD_IP'] },
     'RunPodSandbox sandbox#0.hostname = a => b',
-    `${A}.state.waiting.reason = ContainerCreating => Other`,
+    `${A}.state.waiting.reason = ContainerCreating => CreateContainerError`,
+    `${A}.state.terminated.exitCode = => 1`,
+    '+event Warning Unhealthy a: x',
   ],
   [
     'refused for a variable',
-    { facts: waitsFor("couldn't use key a in Secret ns/binary: a variable cannot hold binary data") },
+    {
+      facts: waitsFor("couldn't use key a in Secret ns/binary: a variable cannot hold binary data"),
+      a: { env: [{ valueFrom: { secretKeyRef: { name: 'binary', key: 'a' } } }] },
+    },
+    { a: { env: [{ valueFrom: { secretKeyRef: { name: 'a', key: 'a' } } }] } },
+    `+${FAILED} another`,
     anotherContainer,
   ],
   [
@@ -474,7 +570,11 @@ export const examples: readonly (readonly [string, string | Example, ...(string 
   ],
   [
     'whole volume',
-    { facts: waitsFor('subPathExpr "$(A)" expands to ".", which is the whole volume') },
+    {
+      facts: waitsFor('subPathExpr "$(A)" expands to ".", which is the whole volume'),
+      a: { volumeMounts: [{ mountPath: '/v', subPathExpr: '$(A)' }] },
+    },
+    { a: {} },
     { facts: waitsFor('subPathExpr "$(A)" expands to "a", which is the whole volume') },
   ],
   [

@@ -38,6 +38,7 @@ function contextOf({ facts = [], a, spec, metadata = {}, status = {}, machine, .
     skiff: side(2),
     machines,
     steps: [],
+    allSteps: rest.steps ?? [],
     looping: new Set(),
     warnings: { peer: 0, skiff: 0 },
     ...rest,
@@ -60,7 +61,7 @@ test.for(knownDifferences)('$reason', ({ reason }) => {
   const example = changed({}, given);
   expect(judge(contextOf(example))).toEqual({ reasons: new Set([reason]), unexplained: [] });
   for (const miss of [...misses, ...(example.facts ?? []).map(wrong), 'status.qosClass = Burstable => Guaranteed'])
-    expect(judge(contextOf(changed(example, miss))).unexplained, JSON.stringify(miss)).not.toEqual([]);
+    expect.soft(judge(contextOf(changed(example, miss))).unexplained, JSON.stringify(miss)).not.toEqual([]);
 });
 
 test('where the pods diverge, the rest of that step is compared, and no later step', () => {

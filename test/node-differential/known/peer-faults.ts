@@ -1,8 +1,9 @@
-import type { ResourceFieldSelector } from '../../../src/kube/api/core/v1.gen.ts';
+import type { Container, ResourceFieldSelector } from '../../../src/kube/api/core/v1.gen.ts';
 import { allContainers, isSidecar } from '../../../src/kube/api/helpers/pod-containers.ts';
 import { podTotals } from '../../../src/kube/api/helpers/pod-resources.ts';
 import { quantityMillis, quantityUnits } from '../../../src/kube/schema/scalars/quantity.ts';
 import { allocatableMemory } from '../machine.ts';
+import { isLogStart, isMountPoint, mountAt } from './behaviour.ts';
 import {
   type Context,
   containerOf,
@@ -13,7 +14,6 @@ import {
   fits,
   is,
   type KnownDifference,
-  LOG_START,
   LOST,
   nameIn,
   onlyPeer,
@@ -47,6 +47,11 @@ function showsLimit(
 const selectorsIn = (part: unknown): ResourceFieldSelector[] =>
   (JSON.stringify(part ?? {}).match(/(?<="resourceFieldRef":)\{.*?\}/g) ?? []).map((json) => JSON.parse(json));
 
+function namesMissingLimit({ containerName, resource }: ResourceFieldSelector, { pod }: Context): boolean {
+  const limits = allContainers(pod).find(({ name }) => name === containerName)?.resources?.limits;
+  return resource.startsWith('limits.') && !quantityMillis(limits?.[resource.replace('limits.', '')]);
+}
+
 /** What the downward API gives for a container without that limit, as a pattern. */
 function defaultLimit({ resource, divisor }: ResourceFieldSelector, { pod, machines }: Context): string {
   const name = resource.replace('limits.', '');
@@ -66,8 +71,9 @@ export const faultsOfThePeer: readonly KnownDifference[] = [
     matches: (difference, context) =>
       ['cpu', 'memory'].some((resource) => {
         const { initContainers = [], resources } = context.pod.spec;
+        const isLimited = (one: Container) => quantityMillis(one.resources?.limits?.[resource]) > 0;
         const isUnlimited = initContainers.some(
-          (one, i) => !quantityMillis(one.resources?.limits?.[resource]) && initContainers.slice(0, i).some(isSidecar),
+          (one, i) => !isLimited(one) && initContainers.slice(0, i).filter(isSidecar).some(isLimited),
         );
         return isUnlimited && !resources?.limits?.[resource] && showsLimit(difference, context, resource, 0);
       }),
@@ -81,6 +87,7 @@ export const faultsOfThePeer: readonly KnownDifference[] = [
       const { spec } = context.pod;
       const amounts = selectorsIn([containerOf(fact, context), spec.volumes])
         .filter(({ containerName }) => spec.initContainers?.some(({ name }) => name === containerName))
+        .filter((selector) => namesMissingLimit(selector, context))
         .map((selector) => defaultLimit(selector, context));
       return (
         new RegExp(
@@ -100,12 +107,18 @@ export const faultsOfThePeer: readonly KnownDifference[] = [
       /^inside \S+ content /.test(fact) &&
       Number(skiff) < Number(peer) &&
       selectorsIn(context.pod.spec.volumes).some(
-        (selector) => /^limits\.(cpu|memory)/.test(selector.resource) && skiff === defaultLimit(selector, context),
+        (selector) =>
+          /^limits\.(cpu|memory)/.test(selector.resource) &&
+          namesMissingLimit(selector, context) &&
+          skiff === defaultLimit(selector, context),
       ),
   },
   {
     reason: 'Kubernetes leaves the reason ContainersNotReady on a pod that fails by its deletion before it has started',
-    when: ({ peer }) => peer['status.phase'] === 'Failed',
+    when: ({ pod, peer }) =>
+      peer['status.phase'] === 'Failed' &&
+      pod.metadata.deletionTimestamp !== undefined &&
+      pod.spec.containers.some(({ name }) => !(`StartContainer ${name}#0.called` in peer)),
     matches: either(
       is(/^status\.conditions\[\w*Ready\]\.reason$/, 'ContainersNotReady', 'PodFailed'),
       is(/^status\.conditions\[\w*Ready\]\.message$/, /^containers with unready status/, undefined),
@@ -114,16 +127,18 @@ export const faultsOfThePeer: readonly KnownDifference[] = [
   {
     reason: "Kubernetes removes a container's previous instance sooner, and its log and last state with it",
     matches: either(
-      is(
-        /^logs\..*&previous=true$/,
-        /^(unable to retrieve container logs|previous terminated container|failed to try resolving symlinks)/,
-        LOG_START,
-      ),
-      is(
-        /^status\.\S+\.message$/,
-        /^Error on reading termination message from logs/,
-        /(exiting|terminated|shown)\r?\n$/,
-      ),
+      ({ fact, peer, skiff }, context) =>
+        /^logs\..*&previous=true$/.test(fact) &&
+        fits(
+          peer,
+          /^(unable to retrieve container logs|previous terminated container|failed to try resolving symlinks)/,
+        ) &&
+        isLogStart(skiff, fact, context),
+      ({ fact, peer, skiff }, context) =>
+        /^status\.\S+\.message$/.test(fact) &&
+        containerOf(fact, context)?.terminationMessagePolicy === 'FallbackToLogsOnError' &&
+        fits(peer, /^Error on reading termination message from logs/) &&
+        fits(skiff, /(exiting|terminated|shown)\r?\n$/),
       ({ fact, peer, skiff = '' }, context) =>
         (/Succeeded|Failed/.test(context.peer['status.phase'] ?? '') ||
           context.steps.some((step) => step.do === 'kill the sandbox')) &&
@@ -136,33 +151,37 @@ export const faultsOfThePeer: readonly KnownDifference[] = [
   },
   {
     reason: "Kubernetes hides a volume's items that lie below another container's mount point",
-    matches: ({ fact, peer, skiff = '' }, { pod }) => {
-      if (!/^inside \S+ file /.test(fact)) return false;
-      if (peer === undefined) return /^l.* -> '(\.\.\/)+\.\.data\//.test(skiff);
+    matches: ({ fact, peer, skiff = '' }, context) => {
+      const [, up = '', item = ''] = /^l.* -> '((?:\.\.\/)*)\.\.data\/(.+)'$/.exec(skiff) ?? [];
+      const [top = '', ...below] = item.split('/');
+      const isLinkToItem =
+        /^inside \S+ file /.test(fact) && fact.endsWith(`/${item}`) && up === '../'.repeat(below.length);
       // The mount point itself stands where the link to the item's directory belongs.
-      const name = /^l.* -> '\.\.data\/([^/]+)'$/.exec(skiff)?.[1];
-      const mounts = allContainers(pod).flatMap(({ volumeMounts = [] }) => volumeMounts);
-      return peer.startsWith('d') && mounts.some(({ mountPath }) => mountPath.endsWith(`/${name}`));
+      return isLinkToItem && isMountPoint(top, context) && fits(peer, below.length > 0 ? undefined : /^d/);
     },
   },
   {
     reason: 'Kubernetes tries to read a directory that is mounted at the path of the termination message',
-    matches: derived(/^status\.\S+\.message$/, (text) =>
-      text.replace(/(: )?Error on reading termination log (ROOT\/pods\/UID\/volume|\/var\/lib\/host-paths\/).*/, ''),
+    matches: derived(/^status\.\S+\.message$/, (text, context, fact) =>
+      mountAt(containerOf(fact, context)?.terminationMessagePath ?? '', fact, context)
+        ? text.replace(/(: )?Error on reading termination log (ROOT\/pods\/UID\/volume|\/var\/lib\/host-paths\/).*/, '')
+        : text,
     ),
   },
   {
     reason: "Kubernetes finds no address for the HTTP hook of a pod on the host's network",
     when: ({ pod }) => pod.spec.hostNetwork === true && pod.metadata.deletionTimestamp !== undefined,
-    matches: (difference, context) =>
-      !!containerOf(difference.fact, context)?.lifecycle?.preStop?.httpGet &&
-      either(onlyPeer(/^event Warning FailedPreStopHook /), onlySkiff(/^inside \S+ served GET \/(?!.*kube-probe)/))(
-        difference,
-        context,
-      ),
+    matches: (difference, context) => {
+      const hook = containerOf(difference.fact, context)?.lifecycle?.preStop?.httpGet;
+      // The rest of the path may be escaped in several ways.
+      const start = /^\/\w*/.exec(new URL(hook?.path ?? '', 'http://pod').pathname)?.[0];
+      const request = new RegExp(`^inside \\S+ served GET ${start}(?!\\w|.*kube-probe)`);
+      return !!hook && either(onlyPeer(/^event Warning FailedPreStopHook /), onlySkiff(request))(difference, context);
+    },
   },
   {
     reason: "If a probe ends a pod's last container for good, Kubernetes names no probe and ignores its grace period",
+    when: ({ pod }) => pod.spec.restartPolicy === 'Never',
     matches: ({ fact, peer, skiff }, context) =>
       (['liveness', 'startup'] as const).some((kind) => {
         const name = nameIn(fact);

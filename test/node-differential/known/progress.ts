@@ -1,9 +1,9 @@
 /** The facts that follow when a pod gets further on one side than on the other. */
 
 import { allContainers } from '../../../src/kube/api/helpers/pod-containers.ts';
-import { type Context, either, has, is, LOG_START, type Matches, nameIn, type Side, statusOf } from './rules.ts';
+import { isLogStart, isOwnEvent, isOwnStatus } from './behaviour.ts';
+import { type Context, either, fits, has, is, type Matches, nameIn, type Side, statusOf } from './rules.ts';
 
-const other = (side: Side): Side => (side === 'peer' ? 'skiff' : 'peer');
 const OF_INSTANCE = /^(inside|\w+Container\w*|ExecSync) ([\w-]+#\d+)/;
 const OF_SANDBOX =
   /^(RunPodSandbox |cgroup\.|status\.podIPs?$|event \w+ (FailedCreatePodSandBox|DNSConfigForming|Sandbox\w+) )/;
@@ -14,17 +14,28 @@ const lackedBy =
   (difference) =>
     !difference[side] && name.test(difference.fact);
 
-/** The side rejects the pod. The other goes on to start it. */
-export const rejectedBy = (side: Side): Matches =>
-  either(
-    (difference) =>
-      difference.fact === 'status.phase' &&
-      difference[side] === 'Failed' &&
-      /^(Pending|Running|Succeeded)$/.test(difference[other(side)] ?? ''),
-    lackedBy(side, /^(status\.(conditions|\w+Statuses|hostIP)|logs\.|event |setback |order of starts)/),
-    lackedBy(side, OF_INSTANCE),
-    lackedBy(side, OF_SANDBOX),
-  );
+/** Skiff rejects the pod, and has nothing of what follows when the peer starts it. */
+export const rejectedBySkiff: Matches = either(
+  is(/^status\.phase$/, /^(Pending|Running|Succeeded)$/, 'Failed'),
+  lackedBy('skiff', /^(status\.(conditions|\w+Statuses|hostIP)|logs\.|event |setback |order of starts)/),
+  lackedBy('skiff', OF_INSTANCE),
+  lackedBy('skiff', OF_SANDBOX),
+);
+
+const isOwnLog = (fact: string, text: string | undefined, context: Context) =>
+  isLogStart(text, fact, context) || fits(text, /^container .* is (waiting to start: |terminated$)/);
+
+/** The peer rejects the pod. Skiff starts it, and gets as far as the pod's spec allows. */
+export const rejectedByPeer: Matches = ({ fact, peer, skiff = '' }, context) => {
+  if (fact === 'status.phase') return peer === 'Failed' && followsFromContainers(fact, skiff, context);
+  if (peer) return false;
+  if (/^status\.conditions\[(Initialized|\w*Ready)\]\.(status|reason|message)$/.test(fact))
+    return followsFromContainers(fact, skiff, context);
+  if (/^status\.\w+Statuses/.test(fact)) return isOwnStatus(fact, skiff, context);
+  if (fact.startsWith('event ')) return isOwnEvent(fact, context);
+  if (fact.startsWith('logs.')) return isOwnLog(fact, skiff, context);
+  return [/^(status\.(conditions|hostIP)|order of starts)/, OF_INSTANCE, OF_SANDBOX].some((name) => name.test(fact));
+};
 
 /** The side's reason and message for a rejection, in the status and as an event. */
 export const rejectionBy =
@@ -93,12 +104,13 @@ function held(side: Side, namesOf: (context: Context) => readonly string[]): Mat
     if (call === 'CreateContainer' || call === 'StartContainer')
       return [context.peer, context.skiff].some((facts) => !facts[`${call} ${instance}.called`]);
     if (call) return !own[fact];
-    if (fact.startsWith('event ')) return !own[fact] || /^event Warning (Failed|BackOff) /.test(fact);
+    if (fact.startsWith('event ')) {
+      if (!skiff) return side === 'skiff' || /^event Warning (Failed|BackOff) /.test(fact);
+      if (side === 'peer') return isOwnEvent(fact, context);
+      return fact === `event Warning Failed ${nameIn(fact)}: Error: ${statusOf(fact, own, 'state.waiting.message')}`;
+    }
     if (fact.startsWith('logs.'))
-      return (
-        /^$|is waiting to start: \w+$/.test(skiff) ||
-        (side === 'peer' && (LOG_START.test(skiff) || skiff.endsWith(' is terminated')))
-      );
+      return side === 'peer' ? isOwnLog(fact, difference.skiff, context) : /^$|is waiting to start: \w+$/.test(skiff);
     if (fact.endsWith('.restartCount') && side === 'peer')
       return (
         skiff === '0' || `CreateContainer ${nameIn(fact)}#${skiff.replace('several', '1')}.called` in context.skiff
@@ -108,11 +120,10 @@ function held(side: Side, namesOf: (context: Context) => readonly string[]): Mat
       return /\]\.(restartCount=0|state\.waiting\.(reason=(CreateContainerConfigError|ContainerCreating|PodInitializing)|message=.*))$/.test(
         `${fact}=${skiff}`,
       );
-    if (fact.endsWith('.waiting.reason'))
-      return /^(PodInitializing|CreateContainer(Config)?Error|ErrImage(Never)?Pull|ImagePullBackOff|InvalidImageName|)$/.test(
-        skiff,
-      );
-    return /\]\.(state|lastState|restartCount|imageID|containerID|resources|allocatedResources|user)\b/.test(fact);
+    return (
+      /\]\.(state|lastState|restartCount|imageID|containerID|resources|allocatedResources|user)\b/.test(fact) &&
+      isOwnStatus(fact, difference.skiff, context)
+    );
   };
 }
 

@@ -17,6 +17,8 @@ export interface Context {
   readonly pod: Pod;
   /** Those that have been taken. */
   readonly steps: readonly Step[];
+  /** Also the later ones, which the events are about too. */
+  readonly allSteps: readonly Step[];
   readonly peer: Facts;
   readonly skiff: Facts;
   /** The containers that have been in a crash loop. */
@@ -90,8 +92,6 @@ export const listOf = (text: string): unknown[] => JSON.parse(text || '[]');
 export const withHostPort = (list: string): unknown[] =>
   listOf(list).filter((port) => !JSON.stringify(port).includes('"hostPort":0'));
 
-/** The first six bytes that image/run.sh writes. A container that could not start has none. */
-export const LOG_START = /^(stayin|leavin|doomed|reques|)$/;
 /** "FACT=VALUE" in the status of an instance that has ended. */
 export const ENDED =
   /\.terminated\.(exitCode=\d+$|reason=(Completed|Error|StartError)$|\w+At=TIME$|containerID=containerd:\/\/ID$|message=)/;

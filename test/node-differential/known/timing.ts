@@ -1,6 +1,6 @@
 import { isSidecar } from '../../../src/kube/api/helpers/pod-containers.ts';
 import type { Facts } from '../report.ts';
-import { wordsOf } from '../rest.ts';
+import { isEnding, isLogStart, isResized, wordOf } from './behaviour.ts';
 import { HOOK_FAILURE } from './deliberate.ts';
 import {
   type Context,
@@ -9,7 +9,6 @@ import {
   fits,
   has,
   type KnownDifference,
-  LOG_START,
   nameIn,
   onlyPeer,
   onlySkiff,
@@ -39,6 +38,28 @@ function isDeclaredFailure(fact: string, context: Context): boolean {
   if (tcpSocket) return message.startsWith('dial tcp ');
   if (!httpGet) return false;
   return message.startsWith('Get "') || message === `HTTP probe failed with statuscode: ${httpGet.path?.slice(-3)}`;
+}
+
+/** What the runtimes say of a command in a container that ends. */
+const ENDED_TASK =
+  /probe errored .*(not found|no running task|not running|stopped|exited|deleted|closed|canceled|setns|no such (process|file)|broken pipe)/is;
+
+/** Whether two messages are the ends of logs that differ only in the requests of probes. */
+function areEndsOfOneLog(a: string, b: string): boolean {
+  const isRequest = (line: string) => line.includes('request <>');
+  const parse = (text: string) => {
+    // The first line may be cut.
+    const [first = '', ...rest] = text.split('\n');
+    const own = rest
+      .map((line) => line.replace(/request <>.*/s, ''))
+      .filter((line, i) => line || !isRequest(rest[i] ?? ''));
+    return { text, first, lines: rest.length, own: own.join('\n') };
+  };
+  const [short, long] = [parse(a), parse(b)].sort((x, y) => x.own.length - y.own.length);
+  if (!short || !long?.own.endsWith(short.own)) return false;
+  // A message has at most 80 lines and 2,048 bytes, so requests can push other lines out.
+  const isFull = short.lines >= 79 || Buffer.byteLength(short.text) > 1024;
+  return isFull || (short.first === long.first && short.own === long.own);
 }
 
 /** What the spam filter lets through for one pod and type. */
@@ -113,12 +134,13 @@ export const timing: readonly KnownDifference[] = [
   },
   {
     reason: 'A probe may meet a container that is ending',
-    matches: ({ fact }, context) => {
+    matches: ({ fact, peer }, context) => {
       const probe = failedProbe(fact, context);
-      if (probe?.exec) return /probe errored .*(exec|task|container)/.test(fact);
-      if (probe?.tcpSocket) return /probe failed: .*(connection reset|i\/o timeout|no route to host)/.test(fact);
+      if (!probe || !isEnding(fact, context[peer ? 'peer' : 'skiff'], context)) return false;
+      if (probe.exec) return ENDED_TASK.test(fact);
+      if (probe.tcpSocket) return /probe failed: .*(connection reset|i\/o timeout|no route to host)/.test(fact);
       return (
-        !!probe?.httpGet &&
+        !!probe.httpGet &&
         /probe failed: .*(connection reset|EOF|broken pipe|i\/o timeout|no route to host|awaiting headers)/.test(fact)
       );
     },
@@ -134,8 +156,11 @@ export const timing: readonly KnownDifference[] = [
     reason: 'A crash loop has had more or fewer rounds',
     matches: ({ fact, peer, skiff }, context) => {
       if (!context.looping.has(nameIn(fact))) return false;
-      if (/^status\.\S+\.restartCount$/.test(fact)) return fits(skiff, /^(\d+|several)$/);
-      if (fact.startsWith('logs.')) return fits(skiff, LOG_START);
+      if (/^status\.\S+\.restartCount$/.test(fact)) {
+        const instance = `${nameIn(fact)}#${skiff === 'several' ? 1 : skiff}`;
+        return skiff !== '0' && `CreateContainer ${instance}.called` in context.skiff;
+      }
+      if (fact.startsWith('logs.')) return isLogStart(skiff, fact, context);
       if (peer !== undefined && skiff !== undefined) return false;
       const round = /^\w+ [\w-]+#([2-9]|\d\d)\b/.exec(fact)?.[1];
       if (!round) return /^event Warning BackOff \S+ Back-off restarting failed container/.test(fact);
@@ -146,11 +171,12 @@ export const timing: readonly KnownDifference[] = [
   },
   {
     reason: 'The first probe may come before the container listens',
-    matches: ({ fact }, context) => {
-      const { pod } = context;
+    matches: ({ fact, peer }, context) => {
       const probe = failedProbe(fact, context);
       if (!probe || probe.exec || !/probe failed: .*connection refused$/.test(fact)) return false;
-      return !wordsOf(pod, nameIn(fact)).includes('doomed') || pod.metadata.deletionTimestamp !== undefined;
+      if (wordOf('doomed', fact, context) === undefined) return true;
+      // Both sides must report the probe that kills a doomed container. Its other probes may come too late for that.
+      return Number(probe.failureThreshold) > 100 || isEnding(fact, context[peer ? 'peer' : 'skiff'], context);
     },
   },
   {
@@ -192,20 +218,20 @@ export const timing: readonly KnownDifference[] = [
   {
     reason: "The end of a log, as a termination message, has more or fewer of the probes' requests",
     matches: ({ fact, peer = '', skiff = '' }) => {
-      // The first line may be cut.
-      const [theirs = '', ours = ''] = [peer, skiff].map((log) => log.replace(/^.*\r?\n|request <>.*\r?\n/g, ''));
       return (
         fact.endsWith('.terminated.message') &&
         `${peer}${skiff}`.includes('request <>') &&
         skiff.endsWith('\n') &&
-        (theirs.endsWith(ours) || ours.endsWith(theirs))
+        areEndsOfOneLog(peer, skiff)
       );
     },
   },
   {
     reason: 'Kubernetes may report the end of a resize only at its next periodic sync',
-    when: ({ peer, skiff }) =>
-      has(skiff, /^event Normal ResizeCompleted /) && !has(peer, /^event Normal ResizeCompleted /),
+    when: (context) =>
+      isResized(context) &&
+      has(context.skiff, /^event Normal ResizeCompleted /) &&
+      !has(context.peer, /^event Normal ResizeCompleted /),
     matches: either(
       onlyPeer(/^status\.conditions\[PodResizeInProgress\]\.(?!reason|message)/),
       onlySkiff(/^event Normal ResizeCompleted pod: Pod resize completed: \{/),
@@ -221,7 +247,7 @@ export const timing: readonly KnownDifference[] = [
       if (fact.startsWith('event '))
         return /^event \w+ \w+ \S+ (Back-off (pulling|restarting)|Error: ImagePullBackOff$)/.test(fact);
       if (fact.startsWith('logs.'))
-        return LOG_START.test(skiff) || /^container .* is waiting to start: .*(pull|Pull)/.test(skiff);
+        return isLogStart(skiff, fact, context) || /^container .* is waiting to start: .*(pull|Pull)/.test(skiff);
       const isLooping = !skiff && statusOf(fact, context.skiff, 'restartCount') === 'several';
       if (fact.endsWith('.waiting.reason'))
         return /^(ErrImage(Never)?Pull|ImagePullBackOff|CrashLoopBackOff)$/.test(skiff) || isLooping;
@@ -244,8 +270,13 @@ export const timing: readonly KnownDifference[] = [
     matches: ({ fact, peer = '', skiff = '' }, context) => {
       const [side, fewer, more] =
         peer.length < skiff.length ? (['peer', peer, skiff] as const) : (['skiff', skiff, peer] as const);
+      const container = containerOf(fact, context);
+      const hasStopped = (name: string) => !name || `StopContainer ${name}` in context.skiff;
       return (
         fact.endsWith(' after') &&
+        !!container &&
+        isSidecar(container) &&
+        skiff.split(',').every(hasStopped) &&
         context[side][fact.slice(0, -' after'.length)] === '2' &&
         fewer.split(',').every((name) => !name || more.split(',').includes(name))
       );

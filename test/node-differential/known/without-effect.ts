@@ -1,4 +1,5 @@
 import { quantityUnits } from '../../../src/kube/schema/scalars/quantity.ts';
+import { mountAt } from './behaviour.ts';
 import {
   ANY,
   containerOf,
@@ -19,7 +20,13 @@ export const withoutEffect: readonly KnownDifference[] = [
     matches: either(
       is(/^CreateContainer \S+\.annotations\.io\.kubernetes\.container\.hash$/, ANY, /^[\da-f]+$/),
       onlyPeer(/^CreateContainer \S+\.annotations\.io\.kubernetes\.container\.ports$/),
-      is(/^CreateContainer \S+\.annotations\.skiff\.dev\/recursive-read-only$/, undefined, /^\["\/.*"\]$/),
+      ({ fact, peer, skiff = '' }, context) =>
+        /^CreateContainer \S+\.annotations\.skiff\.dev\/recursive-read-only$/.test(fact) &&
+        !peer &&
+        skiff.startsWith('["') &&
+        listOf(skiff).every((path) =>
+          /IfPossible|Enabled/.test(mountAt(String(path), fact, context)?.recursiveReadOnly ?? ''),
+        ),
       derived(
         /^CreateContainer \S+\.annotations\.skiff\.dev\/termination-message-file$/,
         (_, __, fact) => `ROOT/pods/UID/containers/${nameIn(fact)}/FILE`,
