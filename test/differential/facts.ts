@@ -65,6 +65,13 @@ function addList(facts: Map<string, string>, { path }: Pick<Request, 'path'>, li
   facts.set('object listed', String(items.some((item) => valueAt(item, ['metadata', 'name']) === NAME)));
 }
 
+/** The facts of a value that stands at `path` in an object. */
+export function leavesOf(value: unknown, path: string): Facts {
+  const facts = new Map<string, string>();
+  addLeaves(facts, value, path);
+  return facts;
+}
+
 function addLeaves(facts: Map<string, string>, value: unknown, path: string): void {
   if (path === 'metadata.managedFields' && Array.isArray(value)) {
     // Entries are ordered by time, in seconds.

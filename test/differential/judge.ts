@@ -4,7 +4,8 @@ import { existsIn, type Minor } from '../../src/lib/kubernetes-version.ts';
 import { compare, type Difference, type Facts } from './facts.ts';
 import { inAllVersions } from './known/all-versions.ts';
 import { inEarlierVersions } from './known/earlier-versions.ts';
-import type { Context, Expected, Known } from './known/rule.ts';
+import { type Context, type Expected, fits, type Known } from './known/rule.ts';
+import { wrongInOwnAnswer } from './own-answer.ts';
 
 export const known: readonly Known[] = [...inAllVersions, ...inEarlierVersions];
 
@@ -67,9 +68,16 @@ function explainErrors(
   }
   const { request, before } = context;
   const success = request.method === 'POST' || (request.method.startsWith('P') && before.size === 0) ? '201' : '200';
-  // A refusal has no object to compare, and lacks the warnings of the later stages.
+  // The two responses have nothing in common, so `judge` checks Skiff's on its own.
   return all.length > 0 && left.size === 0 && (lone.skiff.length > 0 || code === success) ? differing : [];
 }
+
+const wrongAnswer = ({ peer, skiff }: Context, facts: readonly string[]): Difference => ({
+  signature: `code: peer ${peer.get('code')}, Skiff ${skiff.get('code')} with a wrong ${facts[0]?.slice(0, 80)}`,
+  isWording: false,
+  peer: Object.fromEntries([...peer].filter(([fact]) => /^(code|reason|error|message)/.test(fact))),
+  skiff: Object.fromEntries(facts.map((fact) => [fact, skiff.get(fact) ?? null])),
+});
 
 export function judge(context: Context, minor: Minor): Verdict {
   const { request, peer, skiff } = context;
@@ -80,11 +88,11 @@ export function judge(context: Context, minor: Minor): Verdict {
   const differing = [...new Set([...peer.keys(), ...skiff.keys()])].filter((key) => peer.get(key) !== skiff.get(key));
   const used = new Set<Known>();
   const explained = new Set(explainErrors(context, rules, differing, used));
+  const wrong = explained.has('code') ? wrongInOwnAnswer(context, [...used]) : [];
+  if (wrong.length > 0) return { reasons: [], difference: wrongAnswer(context, wrong) };
   for (const key of peer.get('code') === skiff.get('code') ? differing : []) {
-    const holds = (facts: Facts, expected: Expected) => {
-      const value = typeof expected === 'function' ? expected(context, key) : expected;
-      return value instanceof RegExp ? value.test(facts.get(key) ?? '') : value === facts.get(key);
-    };
+    const holds = (facts: Facts, expected: Expected) =>
+      fits(facts.get(key), typeof expected === 'function' ? expected(context, key) : expected);
     const rule = rules.find(({ facts }) =>
       facts?.some(([name, theirs, ours]) => name.test(key) && holds(peer, theirs) && holds(skiff, ours)),
     );

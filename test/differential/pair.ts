@@ -25,6 +25,7 @@ export class Pair {
   #stored: Response | undefined;
   /** Whether the peer then had its field managers in another order. */
   #isReordered = false;
+  #written: readonly Request[] = [];
 
   constructor(peer: Connection, skiff: Connection, kind: Kind, minor = baselineMinor) {
     this.#minor = minor;
@@ -36,7 +37,8 @@ export class Pair {
   async send(request: Request): Promise<Exchange> {
     this.#hasObject ||= isStoredWrite(request);
     const [peer, skiff] = await Promise.all([this.#sessions[0].send(request), this.#sessions[1].send(request)]);
-    const stored = this.#stored;
+    const [stored, written] = [this.#stored, this.#written];
+    if (skiff.code < 300 && isStoredWrite(request)) this.#written = [...written, request];
     const isReordered = this.#isReordered || (!!stored && !deepEqual(managersOf(stored), managersOf(skiff)));
     const isObject = skiff.code < 300 && valueAt(skiff.body, ['kind']) === this.#kind.template.kind;
     if (isObject && (request.method === 'GET' || isStoredWrite(request))) {
@@ -45,7 +47,7 @@ export class Pair {
     }
     if (deepEqual(peer, skiff)) return { peer, skiff, reasons: [], difference: undefined };
     const before = new Map(stored && [...factsOf(request, stored), [REORDERED, String(isReordered)] as const]);
-    const context = { request, peer: factsOf(request, peer), skiff: factsOf(request, skiff), before };
+    const context = { request, peer: factsOf(request, peer), skiff: factsOf(request, skiff), before, written };
     return { peer, skiff, ...judge(context, this.#minor) };
   }
 
@@ -53,6 +55,7 @@ export class Pair {
     if (this.#hasObject) await Promise.all(this.#connections.map((connection) => removeObject(connection, this.#kind)));
     this.#hasObject = false;
     this.#stored = undefined;
+    this.#written = [];
     this.#sessions = [new Session(this.#connections[0]), new Session(this.#connections[1])];
   }
 

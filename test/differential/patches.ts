@@ -19,10 +19,13 @@ export function mergePatch(before: unknown, after: unknown): unknown {
 export function jsonPatch(chance: Chance, before: unknown, after: unknown, path = ''): JsonObject[] {
   const sameLength = Array.isArray(before) && Array.isArray(after) && before.length === after.length;
   if (sameLength || (isJsonObject(before) && isJsonObject(after))) {
-    return changedKeys(before, after).flatMap((key) => {
+    const operations = changedKeys(before, after).flatMap((key) => {
       const token = String(key).replaceAll('~', '~0').replaceAll('/', '~1');
       return jsonPatch(chance, valueAt(before, [key]), valueAt(after, [key]), `${path}/${token}`);
     });
+    // kube-apiserver 1.34 panics on a test without a value, so it would not show what the other operations do.
+    const bareTest = operations.find(({ op, value }) => op === 'test' && value === undefined);
+    return bareTest ? [bareTest] : operations;
   }
   if (chance.oneIn(15)) {
     const op = chance.pick(['add', 'remove', 'replace', 'test', 'copy', 'move']);

@@ -28,7 +28,7 @@ export const CURRENT_VERSION = '999999999';
 export const CURRENT_UID = '00000000-0000-4000-8000-00000000000a';
 const NEW_VERSION = 'new';
 const ALLOCATED_IP = '10.96.255.1';
-const NOW = '2025-01-01T00:00:00Z';
+export const NOW = '2025-01-01T00:00:00Z';
 /** Allocated node ports are numbered from here. */
 const FIRST_PORT_ALIAS = 40_001;
 

@@ -2,16 +2,30 @@
 
 import { deepEqual } from '../../../src/kube/schema/json/equal.ts';
 import type { Facts } from '../facts.ts';
-import { valueAt } from '../json-paths.ts';
+import { deleted, deletedAtOnce, scale, success } from './answers.ts';
+import {
+  conflictsOverAMap,
+  errorsLike,
+  formatsOfListDefaults,
+  hasZeroedName,
+  isZeroed,
+  overflowsInt32,
+  peerChanges,
+  qosClassOf,
+  quotedIn,
+} from './causes.ts';
+import { EMPTY, isWithin, requested, sets, ZERO_TIME } from './requested.ts';
 import {
   ANY,
   asBefore,
+  type Context,
+  type Expected,
   type Known,
   keeps,
   keepsSpec,
   owned,
+  ownedField,
   PRESENT,
-  peerChanges,
   REORDERED,
   RESOURCE_VERSION,
   SAME_VERSION,
@@ -33,16 +47,31 @@ function reordered(list: RegExp): Pick<Known, 'when' | 'facts'> {
   return { when: ({ peer, skiff }) => deepEqual(itemsOf(peer), itemsOf(skiff)), facts: [[list, ANY, ANY]] };
 }
 
+const ATOMIC_LISTS = /^object spec\.(limits|devices|sharedCounters)/;
 const METRICS = /^object spec\.metrics\[/;
 const isUnchanged = keeps(/^(object (?!metadata\.resourceVersion)|managedFields)/);
 const isExternalName = (facts: Facts) => facts.get('object spec.type') === '"ExternalName"';
+
+const asRequested: Expected = ({ request }, fact) => requested(request).get(fact);
+const finalizersOf = (facts: Facts) =>
+  [...facts].flatMap(([fact, name]) => (fact.startsWith('object metadata.finalizers[') ? name : []));
+const isForDependents = (finalizer: string) => /^"(orphan|foregroundDeletion)"$/.test(finalizer);
+/** A delete with another propagation policy drops these. */
+const hasOnlyPolicyFinalizers = ({ before }: Context) =>
+  finalizersOf(before).length > 0 && finalizersOf(before).every(isForDependents);
+const shuffledFinalizers = reordered(/^object metadata\.finalizers\[/);
+/** Skiff's value for a field that the request sets to the zero time. Any other field has the peer's. */
+const ifZeroed =
+  (value: string | RegExp): Expected =>
+  (context, fact) =>
+    isZeroed(context, fact) ? value : context.peer.get(fact);
 
 export const inAllVersions: readonly Known[] = [
   {
     reason: 'kube-apiserver echoes a given selfLink or resourceVersion when it stores nothing.',
     request: /"(selfLink|resourceVersion)"|\/selfLink/,
     facts: [
-      [/^object metadata\.selfLink$/, PRESENT, undefined],
+      [/^object metadata\.selfLink$/, asRequested, undefined],
       [
         RESOURCE_VERSION,
         PRESENT,
@@ -77,6 +106,10 @@ export const inAllVersions: readonly Known[] = [
   {
     reason: 'The time 0001-01-01T00:00:00Z counts as unset everywhere. In Go, that depends on the field.',
     request: /"0001-01-01T00:00:00/,
+    when: (context) =>
+      errorsLike(context.peer, /^\S*[tT]ime\w*: (Invalid value: null|Forbidden: cannot be set)/).every(
+        ([field]) => hasZeroedName(context, field) || context.skiff.has(`error ${field}`),
+      ),
     peer: /^422 (\S*[tT]ime\w*: Invalid value: null|\S*metadata\.(creation|deletion)Timestamp: Forbidden: cannot be set|spec\.template: .*Timestamp":null.*field is immutable)/,
     facts: [
       [
@@ -84,14 +117,25 @@ export const inAllVersions: readonly Known[] = [
         PRESENT,
         (context, fact) => context[keepsSpec(context) ? 'before' : 'peer'].get(fact),
       ],
-      [/^object \S*([tT]ime|Timestamp|timeAdded|At|Since)$/, /^(null|"0001-01-01T.*)$/, /^(null)?$/],
-      [/^object status\.lastPhaseTransitionTime$/, 'null', asBefore],
-      [/^object (status|spec|\S*metadata)$/, undefined, '{}'],
-      sameManagers(/.*([tT]ime|Timestamp|At|Since)$/),
+      [/^object \S*([tT]ime|Timestamp|timeAdded|At|Since)$/, /^(null|"0001-01-01T.*)$/, ifZeroed(/^(null)?$/)],
+      [
+        /^object status\.lastPhaseTransitionTime$/,
+        'null',
+        (context, fact) => context[isZeroed(context, fact) ? 'before' : 'peer'].get(fact),
+      ],
+      [/^object (status|spec|\S*metadata)$/, undefined, ifZeroed('{}')],
+      [
+        /^managedFields .*([tT]ime|Timestamp|At|Since)$/,
+        ANY,
+        (context, fact) => context[hasZeroedName(context, fact) ? 'before' : 'peer'].get(fact),
+      ],
       [
         /^managedFields \S+ [\w.]*Time$/,
         PRESENT,
-        ({ skiff, peer }, fact) => (skiff.has(fact.replace(/.* \./, 'object ')) ? peer.get(fact) : undefined),
+        (context, fact) =>
+          hasZeroedName(context, fact) && !context.skiff.has(fact.replace(/.* \./, 'object '))
+            ? undefined
+            : context.peer.get(fact),
       ],
     ],
   },
@@ -99,27 +143,28 @@ export const inAllVersions: readonly Known[] = [
     reason:
       'Both refuse an apply of a map in place of a number or string. Kubernetes reports a conflict over it first.',
     request: /apply-patch/,
+    when: conflictsOverAMap,
     peer: /^409 .*conflict with/,
     skiff: /^500: .*expected any scalar, got/,
   },
   {
     reason: 'Applying or merging an int32 that overflows is an error. Kubernetes keeps its lowest 32 bits.',
-    request: /(apply|strategic-merge)-patch.*:\[?-?\d{10}/,
+    request: /(apply|strategic-merge)-patch/,
+    when: overflowsInt32,
     refusesEarly: true,
     skiff: /^(422 patch|500): .*cannot convert int64 to int32/,
   },
   {
     reason: 'Server-side apply works on the scale of a custom resource. kube-apiserver answers 500.',
     request: /\/widgets\/\w+\/scale.*apply-patch/,
-    when: ({ request, skiff, before }) =>
-      String(valueAt(request.body, ['spec', 'replicas']) ?? before.get('object spec.replicas')) ===
-      (skiff.get('object spec.replicas') ?? '0'),
+    answer: scale,
     peer: /^500: .*request to convert CR to an invalid group\/version/,
   },
   {
     reason:
       'A Job without labels gets the generated labels of its template. In Kubernetes, not if its name is generated.',
-    request: /\/jobs.*"generateName"/,
+    request: /^POST \S*\/jobs.*"generateName"/,
+    when: (context) => !sets(/^object metadata\.(name$|labels\.)/, /^(?!""$)/)(context),
     facts: [
       [
         /^object metadata\.labels\..*(controller-uid|job-name)$/,
@@ -131,18 +176,31 @@ export const inAllVersions: readonly Known[] = [
   {
     reason: 'A Binding posted to /bindings has its UID checked, as on pods/binding. Kubernetes drops the UID there.',
     request: /^POST \S*\/bindings.*"uid"/,
+    when: (context) =>
+      sets(/^object metadata\.uid$/, /^"[^"]/)(context) &&
+      requested(context.request).get('object metadata.uid') !== context.before.get('object metadata.uid'),
     skiff: /^409: .*Precondition failed: UID/,
   },
   {
     reason: 'A pod whose runtimeClassName cannot be a name is forbidden. kube-apiserver answers 500.',
     request: /runtimeClassName/,
+    when({ request, skiff }) {
+      const name = requested(request).get('object spec.runtimeClassName') ?? '';
+      return /[/%]|^"\.{0,2}"$/.test(name) && !!skiff.get('message')?.includes(`RuntimeClass ${name} `);
+    },
     peer: /^500.*resource name/,
     skiff: /^403: .*RuntimeClass .* not found/,
   },
   {
     reason: 'kube-apiserver shuffles the finalizers of a namespace when a delete adds one.',
     request: /^DELETE \/api\/v1\/namespaces\/\w+[ ?]/,
-    ...reordered(/^object metadata\.finalizers\[/),
+    ...shuffledFinalizers,
+    when(context) {
+      const [kept, now] = [context.before, context.skiff].map((facts) =>
+        finalizersOf(facts).filter((name) => !isForDependents(name)),
+      );
+      return deepEqual([...new Set(kept)], [...new Set(now)]) && !!shuffledFinalizers.when?.(context);
+    },
   },
   {
     reason: "With its feature gate on, the default of a StatefulSet's maxUnavailable has no field manager.",
@@ -159,18 +217,8 @@ export const inAllVersions: readonly Known[] = [
   {
     reason: "A new pod's qosClass is always computed. Kubernetes keeps one that the client sends.",
     request: /\/pods.*"qosClass"/,
-    facts: [
-      [
-        /^object status\.qosClass$/,
-        ({ request }) => JSON.stringify(valueAt(request.body, ['status', 'qosClass'])),
-        ({ peer }) =>
-          peer
-            .keys()
-            .some((key) => /^object spec\..*resources\.\w+\.(cpu|memory)$/.test(key) && peer.get(key) !== '"0"')
-            ? /^"(Burstable|Guaranteed)"$/
-            : '"BestEffort"',
-      ],
-    ],
+    when: ({ peer }) => peer.get('code') === '201',
+    facts: [[/^object status\.qosClass$/, asRequested, ({ peer }) => qosClassOf(peer)]],
   },
   {
     reason: "An apply in JSON may have keys of over 1,024 characters, which Kubernetes' YAML parser refuses.",
@@ -186,54 +234,51 @@ export const inAllVersions: readonly Known[] = [
   {
     reason: 'An empty list in the status of a CRD is returned as null.',
     request: /customresourcedefinitions/,
+    when: sets(/^object status\.conditions(\[\d+\])?$/, /^(\[\]|null)$/),
     facts: [[/^object status\.conditions$/, '[]', 'null']],
   },
   {
     reason: 'A dry-run delete that drops a finalizer returns an empty object, in Kubernetes with spec.replicas: 0.',
     request: /^DELETE .*dryRun/,
-    when: ({ peer }) => !peer.has('object metadata.name'),
+    when: (context) => !context.peer.has('object metadata.name') && hasOnlyPolicyFinalizers(context),
     facts: [[/^object spec\.replicas$/, '0', undefined]],
   },
   {
     reason:
       'A dry-run delete that drops the last finalizer of a custom resource returns a Status, not an empty object.',
     request: /^DELETE \S*differential\S*dryRun/,
-    when: ({ peer }) => !peer.has('object metadata.name'),
+    when: (context) => !context.peer.has('object metadata.name') && hasOnlyPolicyFinalizers(context),
     facts: [
-      [/^object apiVersion$/, PRESENT, '"v1"'],
-      [/^object kind$/, PRESENT, '"Status"'],
-      [/^object metadata$/, undefined, '{}'],
-      [/^object status$/, undefined, '"Success"'],
-      [
-        /^object details\.(name|uid)$/,
-        undefined,
-        ({ before }, fact) => before.get(fact.replace('details', 'metadata')),
-      ],
-      [/^object details\.(group|kind)$/, undefined, /^"(differential\.example\.com|widgets|gadgets|blobs)"$/],
+      [/^object (apiVersion|kind|metadata|status|details\.\w+)$/, ANY, (context, fact) => deleted(context)[fact]],
     ],
   },
   {
     reason: "Kubernetes takes an empty map or list in a LimitRange's limits or a ResourceSlice's spec for a change.",
-    request: /\/(limitranges|resourceslices).*":(\{\}|\[\])/,
-    when: keeps(/^object spec\.(limits|devices|sharedCounters)/),
+    request: /\/(limitranges|resourceslices)/,
+    when: (context) => sets(ATOMIC_LISTS, EMPTY)(context) && keeps(ATOMIC_LISTS)(context),
     facts: [sameManagers(/\.spec\.(limits|devices|sharedCounters)$/)],
   },
   {
     reason: 'Kubernetes takes a repeated apply of null or a non-UTC time in embedded metadata for a change.',
-    request: /apply-patch.*"embedded".*(\+02:00|":null)/,
-    when: keepsSpec,
+    request: /apply-patch/,
+    when: (context) => sets(/\.embedded\.metadata/, /\+02:00"$|^null$/)(context) && keepsSpec(context),
     facts: [sameGeneration],
   },
   {
     reason: 'Kubernetes adds a field error to an invalid StorageClass or VolumeAttachment.',
     request: /\/(storageclasses|volumeattachments)/,
-    when: ({ skiff }) => skiff.get('code') === '422',
+    // Kubernetes compares the terms without their invalid expressions, and takes an inline volume for a PersistentVolume.
+    when: (context) =>
+      context.skiff.get('code') === '422' &&
+      (context.skiff.keys().some((key) => /^error allowedTopologies\S*matchLabelExpressions\[/.test(key)) ||
+        sets(/\.inlineVolumeSpec\.local\b/)(context)),
     peer: /^422 (allowedTopologies\S*matchLabelExpressions: Duplicate|\S*inlineVolumeSpec\.nodeAffinity: Required) value/,
   },
   {
     reason: 'A delete that drops the last finalizer checks its precondition once. Kubernetes fails on its own write.',
     request: /^DELETE .*"resourceVersion":"9+"/,
-    when: ({ before }) => before.has('object metadata.finalizers[0]'),
+    when: hasOnlyPolicyFinalizers,
+    answer: deletedAtOnce,
     peer: /^409: .*StorageError.*Precondition failed/,
   },
   {
@@ -248,26 +293,35 @@ export const inAllVersions: readonly Known[] = [
   {
     reason: 'An invalid swap capacity or node name that a subresource has stored does not block later updates.',
     request: /^(PUT|PATCH) \S*\/(nodes|pods)\//,
-    when: (context) =>
-      context.skiff.get('code') === '422' || keeps(/^object (spec\.nodeName|status\.nodeInfo\.swap)/)(context),
+    when: ({ peer, before }) =>
+      errorsLike(peer, /^(metadata\.nodeSwapStatus\.capacity|spec\.nodeName): Invalid/).every(
+        ([field, message]) =>
+          quotedIn(message) ===
+          before.get(field === 'spec.nodeName' ? 'object spec.nodeName' : 'object status.nodeInfo.swap.capacity'),
+      ),
     peer: /^422 (metadata\.nodeSwapStatus\.capacity|spec\.nodeName): Invalid value/,
   },
   {
     reason: 'A manager that applied ownerReferences: null keeps the field when another removes the last reference.',
     since: 35,
     request: /apply-patch/,
-    when: ({ skiff }) => !skiff.has('object metadata.ownerReferences[0].uid'),
+    when: ({ skiff, before }) =>
+      before.has('object metadata.ownerReferences[0].uid') && !skiff.has('object metadata.ownerReferences[0].uid'),
     facts: [[/^managedFields \S*Apply \.metadata\.ownerReferences$/, undefined, asBefore]],
   },
   {
     reason: 'An invalid CRD on which kube-apiserver panics, and drops the connection, is refused.',
     request: /customresourcedefinitions/,
+    // It checks selectable fields against a schema that it could not build.
+    when: ({ request, before }) =>
+      [...requested(request).keys(), ...before.keys()].some((key) => key.includes('.selectableFields[')),
     peer: /^599: no response/,
     skiff: /^422 spec\.\S*: (\w+ value|Forbidden)/,
   },
   {
     reason: "A CRD's default for a string must be a string. Kubernetes accepts a list if the format is unknown.",
-    request: /customresourcedefinitions.*"format"/,
+    request: /customresourcedefinitions/,
+    when: (context) => formatsOfListDefaults(context).every((format) => /^"[^"]/.test(format ?? '')),
     skiff: /^422 \S*\.default: .*must be of type string: "array"/,
   },
   {
@@ -290,31 +344,44 @@ export const inAllVersions: readonly Known[] = [
   {
     reason: 'A create that ignores a mistyped status records managedFields. Kubernetes records none.',
     request: /^POST \S*\/widgets.*"status":[^{]/,
-    when: ({ peer }) => !peer.keys().some((key) => key.startsWith('managedFields')),
-    facts: [[/^managedFields \S*Update \.(spec|metadata)/, undefined, owned]],
+    when: (context) =>
+      sets(/^object status/)(context) && !context.peer.keys().some((key) => key.startsWith('managedFields')),
+    facts: [
+      [
+        /^managedFields \S*Update \.(spec|metadata)/,
+        undefined,
+        (context, fact) =>
+          context.peer.keys().some((key) => isWithin(key, ownedField(fact))) ? owned(context) : undefined,
+      ],
+    ],
   },
   {
     reason: 'A DaemonSet status patch with a template generation that is no number is invalid. Kubernetes answers 500.',
     request: /^PATCH \S*\/daemonsets\/\w+\/status/,
+    when: sets(/\.deprecated\.daemonset\.template\.generation$/, /^(?!"-?\d{1,18}"$)/),
     peer: /^500: .*strconv\.ParseInt/,
     skiff: /^422 patch: .*strconv\.ParseInt/,
   },
   {
     reason: 'The first status apply after a write of currentCPUUtilizationPercentage gets a new resourceVersion.',
     request: /autoscaling\/v1\S*\/status.*apply-patch/,
-    when: ({ skiff }) => skiff.has('object status.currentCPUUtilizationPercentage'),
+    when(context) {
+      const last = context.written.findLast(({ path }) => /\/status(\?|$)/.test(path));
+      return !!last && requested(last).has('object status.currentCPUUtilizationPercentage') && isUnchanged(context);
+    },
     facts: [[RESOURCE_VERSION, SAME_VERSION, '"new"']],
   },
   {
     reason: 'A Service that stops being ExternalName gets the default internalTrafficPolicy, not the hidden one.',
     request: /^PATCH \S*\/services(?!.*internalTrafficPolicy)/,
-    when: ({ before }) => isExternalName(before),
+    when: ({ before, skiff }) => isExternalName(before) && !isExternalName(skiff),
     facts: [[/^object spec\.internalTrafficPolicy$/, '"Local"', '"Cluster"']],
   },
   {
     reason: 'Kubernetes takes an empty list or caBundle in place of an absent one for a change of the webhooks.',
-    request: /webhookconfigurations.*(":\[\]|caBundle".{0,8}:"")/,
-    when: keepsSpec,
+    request: /webhookconfigurations/,
+    when: (context) =>
+      (sets(/^object webhooks/, /^\[\]$/)(context) || sets(/\.caBundle$/, /^""$/)(context)) && keepsSpec(context),
     facts: [sameGeneration],
   },
   {
@@ -332,8 +399,8 @@ export const inAllVersions: readonly Known[] = [
   {
     reason:
       'Kubernetes takes a repeated time with a fraction of a second for a change, though it stores whole seconds.',
-    request: /^(PUT|PATCH) .*:\d\d\.\d+Z"/,
-    when: keepsSpec,
+    request: /^(PUT|PATCH) /,
+    when: (context) => sets(/^object (?!metadata|status)/, /:\d\d\.\d*[1-9]\d*Z"$/)(context) && keepsSpec(context),
     facts: [sameGeneration],
   },
   {
@@ -354,26 +421,39 @@ export const inAllVersions: readonly Known[] = [
   {
     reason: 'An invalid annotation that a Binding has stored does not block an eviction.',
     request: /^POST \S*\/eviction/,
-    when: ({ before }) =>
-      before.has('object spec.nodeName') && before.keys().some((key) => key.startsWith('object metadata.annotations.')),
+    when: ({ peer, before }) =>
+      before.has('object spec.nodeName') &&
+      errorsLike(peer, /^metadata\.annotations/).every(([field, message]) =>
+        before.has(
+          `object metadata.annotations.${/\[(.*)\]/.exec(field)?.[1] ?? JSON.parse(quotedIn(message) || '""')}`,
+        ),
+      ),
+    answer: () => ({ ...success, 'object code': '201' }),
     peer: /^422 metadata\.annotations/,
   },
   {
     reason: 'An eventTime of 0001-01-01 counts as unset, so other rules apply to the Event.',
     request: /\/events.*Time":"0001-01-01/,
+    when: (context) =>
+      errorsLike(context.skiff, /^(eventTime|series\.lastObservedTime|involvedObject\.namespace):/).every(
+        ([field]) =>
+          context.peer.has(`error ${field}`) ||
+          isZeroed(context, `object ${field.replace(/^involved.*/, 'eventTime')}`),
+      ),
     skiff: /^422 ((eventTime|series\.lastObservedTime): Required|involvedObject\.namespace: Invalid) value/,
   },
   {
     reason: 'An Event with an eventTime of 0001-01-01 does not need the fields that go with an eventTime.',
-    request: /\/events.*"0001-01-01/,
-    when: ({ skiff }) => (skiff.get('object eventTime') ?? 'null') === 'null',
+    request: /\/events/,
+    when: sets(/^object eventTime$/, ZERO_TIME),
     peer: /^422 (reporting\w+|action|reason): /,
   },
   {
     reason:
       "An empty key in a PersistentVolume's node affinity is a change as well as invalid. Kubernetes takes it for any key.",
     request: /^(PUT|PATCH) \S*\/persistentvolumes\//,
-    when: ({ peer }) => peer.get('code') === '422',
+    when: (context) =>
+      context.peer.get('code') === '422' && errorsLike(context.peer, /nodeAffinity\S*\.key: /).length > 0,
     skiff: /^422 nodeAffinity: .*"Key":"".*field is immutable/,
   },
 ];

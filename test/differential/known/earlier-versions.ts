@@ -1,17 +1,11 @@
 /** Where Skiff's 1.34 and 1.35 behave as a later Kubernetes does. */
 
 import { deepEqual } from '../../../src/kube/schema/json/equal.ts';
+import type { Facts } from '../facts.ts';
 import { valueAt } from '../json-paths.ts';
-import {
-  type Context,
-  type Known,
-  keepsSpec,
-  owned,
-  PRESENT,
-  peerChanges,
-  sameGeneration,
-  sameManagers,
-} from './rule.ts';
+import { errorsLike, isAmbiguous, isBeyondInt32, peerChanges, testsOnlyAbsentFields } from './causes.ts';
+import { isWithin, requested } from './requested.ts';
+import { type Context, type Known, keepsSpec, owned, PRESENT, sameGeneration, sameManagers } from './rule.ts';
 
 /** Whether the fact shows a struct that had members and has lost them, and that a field manager still owns. */
 function isEmptied(key: string, { skiff, before }: Context): boolean {
@@ -38,19 +32,25 @@ function keepsDrivers({ peer, before }: Context): boolean {
   return quoted.length > 0 && quoted.every((driver) => stored.includes(driver.replace(/null$/, '[]')));
 }
 
+const AMBIGUOUS = /must not (have leading 0s|(be|have) an IPv4-mapped|have bits set beyond)/;
+const EMPTY_DRIVER = /^\S*(driver|attacher|drivers\[\d+\]\.name): Invalid value: ""/;
+const SUBDOMAIN = /^"[a-z\d]([-a-z\d]*[a-z\d])?(\.[a-z\d]([-a-z\d]*[a-z\d])?)*"$/;
+
 export const inEarlierVersions: readonly Known[] = [
   {
     reason: 'Ambiguous IP addresses and CIDRs are invalid in every version, since they reach the packet filter.',
     removed: 36,
     request: /\b0\d+\.|\.0\d|::ffff:|[\d:]\/\d/i,
-    skiff: /^422 .*must not (have leading 0s|(be|have) an IPv4-mapped|have bits set beyond)/,
+    when: ({ skiff }) => errorsLike(skiff, AMBIGUOUS).every(([, message]) => isAmbiguous(message)),
+    skiff: new RegExp(`^422 .*${AMBIGUOUS.source}`),
   },
   {
     reason:
       "Kubernetes 1.34 fails to drop a distinctAttribute, and then keeps the claim's other gated fields on update.",
     removed: 35,
     request: /\/resourceclaim.*capacity/,
-    when: keepsSpec,
+    when: (context) => context.before.keys().some((key) => key.endsWith('.distinctAttribute')),
+    ignores: /^object spec\./,
     peer: /^422 spec: .*DistinctAttribute":".*field is immutable/,
   },
   {
@@ -64,6 +64,7 @@ export const inEarlierVersions: readonly Known[] = [
     reason: 'The managedFields of a dropped image volume name its default pullPolicy.',
     removed: 35,
     request: /image("|","value"):\{|\/image\//,
+    when: ({ skiff }) => !skiff.keys().some((key) => /^object .*\.volumes\[\d+\]\.image/.test(key)),
     facts: [
       [/^managedFields .*\.volumes\.k:.*\.image\.(pullPolicy|\.)$/, undefined, owned],
       [/^managedFields .*\.volumes\.k:.*\.image$/, owned, undefined],
@@ -73,7 +74,11 @@ export const inEarlierVersions: readonly Known[] = [
     reason: 'Setting a dropped field of a ResourceSlice leaves its generation.',
     removed: 36,
     request: /^(PUT|PATCH) \S*\/resourceslices/,
-    when: keepsSpec,
+    when: (context) =>
+      keepsSpec(context) &&
+      requested(context.request)
+        .keys()
+        .some((key) => key.startsWith('object spec.') && !context.peer.has(key)),
     facts: [sameGeneration],
   },
   {
@@ -101,6 +106,7 @@ export const inEarlierVersions: readonly Known[] = [
     reason: 'A status apply to a custom resource has no conflict over metadata that it cannot change, as from 1.36.',
     removed: 36,
     request: /^PATCH \/apis\/differential\S*\/status.*apply-patch/,
+    ignores: /^object metadata\./,
     peer: /^409 \.metadata\..*conflict with/,
   },
   {
@@ -124,6 +130,7 @@ export const inEarlierVersions: readonly Known[] = [
     reason: 'A JSON patch test without a value matches a null or absent field. kube-apiserver 1.34 panics.',
     removed: 35,
     request: /json-patch.*\{"op":"test",("from":"[^"]*",)?"path":"[^"]*"\}/,
+    when: testsOnlyAbsentFields,
     peer: /^599: no response/,
   },
   {
@@ -137,7 +144,12 @@ export const inEarlierVersions: readonly Known[] = [
     reason: 'A device request with both exactly and firstAvailable is refused without validating them, as in 1.36.',
     removed: 36,
     request: /\/resourceclaim/,
-    when: ({ skiff }) => skiff.values().some((text) => text.includes('`firstAvailable` is required, but multiple')),
+    when({ peer, skiff }) {
+      const both = errorsLike(skiff, /`firstAvailable` is required, but multiple/);
+      return errorsLike(peer, /^\S*\.requests\[\d+\]\.(exactly|firstAvailable)/).every(
+        ([field]) => skiff.has(`error ${field}`) || both.some(([request]) => isWithin(field, request)),
+      );
+    },
     peer: /^422 \S*\.requests\[\d+\]\.(exactly|firstAvailable)/,
   },
   {
@@ -151,12 +163,8 @@ export const inEarlierVersions: readonly Known[] = [
     reason: 'An empty driver name is required, and not also invalid, as in 1.36.',
     removed: 36,
     request: /^(POST|PUT|PATCH) /,
-    when: ({ skiff }) =>
-      skiff
-        .entries()
-        .some(
-          ([key, types]) => /^error \S*(driver|attacher|drivers\[\d+\]\.name)$/.test(key) && types.includes('Required'),
-        ),
+    when: ({ peer, skiff }) =>
+      errorsLike(peer, EMPTY_DRIVER).every(([field]) => skiff.get(`error ${field}`)?.includes('Required')),
     peer: /^422 \S*(driver|attacher|drivers\[\d+\]\.name): Invalid value: "": a lowercase RFC 1123 subdomain/,
   },
   {
@@ -170,13 +178,14 @@ export const inEarlierVersions: readonly Known[] = [
     reason: 'The format int32 of a CRD applies, as in 1.36.',
     removed: 36,
     request: /\/widgets.*replicas/,
+    when: ({ request }) => isBeyondInt32(requested(request).get('object spec.replicas')),
     skiff: /^422 <nil>: .*must be of type integer with format int32 in spec\.replicas$/,
   },
   {
     reason: 'A maxReplicas of 0 is missing, as in 1.36.',
     removed: 36,
     request: /\/horizontalpodautoscalers/,
-    when: ({ peer }) => !!peer.get('message spec.maxReplicas')?.includes('0: must be greater than 0'),
+    when: ({ peer }) => !!peer.get('message spec.maxReplicas')?.includes('value: 0: must be greater than 0'),
     skiff: /^422 spec\.maxReplicas: Required value/,
   },
   {
@@ -240,7 +249,13 @@ export const inEarlierVersions: readonly Known[] = [
       "The names in a VolumeAttachment's spec are also validated when an update tries to change them, as in 1.36.",
     removed: 36,
     request: /^(PUT|PATCH) \S*\/volumeattachments\//,
-    when: ({ peer }) => peer.get('error spec') === 'Invalid',
+    when: ({ request, peer, skiff }) =>
+      peer.get('error spec') === 'Invalid' &&
+      errorsLike(skiff, /^spec\.(attacher|source\.persistentVolumeName): (Too long|Invalid)/).every(([field]) => {
+        const name = requested(request).get(`object ${field}`) ?? '';
+        const [text, longest] = field === 'spec.attacher' ? [name.toLowerCase(), 63] : [name, 253];
+        return name !== '' && (!SUBDOMAIN.test(text) || name.length - 2 > longest);
+      }),
     skiff:
       /^422 spec\.(attacher|source\.persistentVolumeName): (Too long|Invalid value: .*(a lowercase RFC|must be no more than))/,
   },
@@ -264,14 +279,11 @@ export const inEarlierVersions: readonly Known[] = [
     reason: 'A valueFrom that an apply has emptied is invalid, as in 1.36. Earlier versions remove it.',
     removed: 36,
     request: /apply-patch/,
-    when: ({ skiff, before }) =>
-      skiff
-        .keys()
-        .every(
-          (key) =>
-            !/^error .*\.valueFrom$/.test(key) ||
-            before.keys().some((old) => old.startsWith(`${key.replace('error', 'object')}.`)),
-        ),
+    when: ({ request, skiff, before }) =>
+      errorsLike(skiff, /^\S*\.valueFrom: Invalid value: ""/).every(([field]) => {
+        const hasSource = (facts: Facts) => facts.keys().some((key) => key.startsWith(`object ${field}.`));
+        return hasSource(before) && !hasSource(requested(request));
+      }),
     skiff: /^422 \S*\.valueFrom: Invalid value: "": must specify one of/,
   },
   {

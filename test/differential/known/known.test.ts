@@ -4,6 +4,7 @@ import { judge, known } from '../judge.ts';
 import { type Recording, readRecordings } from '../recording.ts';
 import { startReplay } from '../replay.ts';
 import { isKnownLine, knownLines } from '../surface.ts';
+import { causesMissed } from './near-misses.ts';
 import { type Context, type Known, REORDERED } from './rule.ts';
 
 const examples = readRecordings(`${import.meta.dirname}/examples.jsonl`);
@@ -32,10 +33,31 @@ function* nearMisses(
       'an error at another item',
       { skiff: new Map(skiff.entries().map(([key, value]) => [key.replace('[', '[9'), value])) },
     ];
-  const isAccepted = !skiff.has('reason') && !peer.has('reason');
+  if (skiff.has('reason')) yield ['another reason', { skiff: edited(skiff, { reason: 'Gone' }) }];
+  yield ['another warning', { skiff: edited(skiff, { 'warning other': 'sent' }) }];
+  const isAccepted = !skiff.has('reason');
+  // Where the peer refuses, nothing shows that a fact is missing from Skiff's response.
+  for (const [key, value] of isAccepted && peer.has('reason') ? skiff : [])
+    if (key.startsWith('object ') && /^"[^"]/.test(value))
+      yield [`no ${key}`, { skiff: edited(skiff, { [key]: null }) }];
+  for (const [, name, miss] of causesMissed.filter(([words]) => rule.reason.includes(words)))
+    yield [
+      name,
+      {
+        request: miss.request ? JSON.parse(JSON.stringify(request).replaceAll(...miss.request)) : request,
+        peer: edited(peer, { ...miss.both, ...miss.peer }),
+        skiff: edited(skiff, { ...miss.both, ...miss.skiff }),
+        before: edited(before, miss.before ?? {}),
+        ...(miss.written && { written: miss.written }),
+      },
+    ];
   for (const key of new Set([...peer.keys(), ...skiff.keys(), 'object other'])) {
     const isOwnError = rule.skiff && key.startsWith('message') && skiff.has(key) && skiff.get(key) !== peer.get(key);
-    if (isAccepted || isOwnError || (rule.facts && key.startsWith('error') && skiff.has(key)))
+    if (
+      (isAccepted && !/^(reason|error|message)/.test(key)) ||
+      isOwnError ||
+      (rule.facts && key.startsWith('error') && skiff.has(key))
+    )
       yield [`a wrong ${key}`, { skiff: edited(skiff, { [key]: 'wrong' }) }];
   }
 }
@@ -49,12 +71,16 @@ test.for(known)('$reason', async (rule) => {
   const peer = edited(example.expected.code === skiff.get('code') ? skiff : new Map(), example.expected);
   // Whether the peer has its managers in another order depends on the second of each write.
   const order = { [REORDERED]: rule.reason.startsWith('Field managers are sorted') ? 'true' : null };
-  const context = { request, peer, skiff, before: edited(before, order) };
+  const context = { request, peer, skiff, before: edited(before, order), written: example.requests.slice(0, -1) };
   const { reasons, difference } = judge(context, minor);
   expect(difference?.isWording ? undefined : difference).toBeUndefined();
   expect(reasons).toContain(rule.reason);
   for (const [name, miss] of nearMisses(context, rule))
-    expect(judge({ ...context, ...miss }, minor).difference?.isWording, name).toBe(false);
+    expect.soft(judge({ ...context, ...miss }, minor).difference?.isWording, name).toBe(false);
+});
+
+test.for(causesMissed)('the near miss of "%s" with %s belongs to one rule', ([words]) => {
+  expect(known.filter(({ reason }) => reason.includes(words))).toHaveLength(1);
 });
 
 test.for(knownLines)('the surface may have "%s", and no other value', (line) => {

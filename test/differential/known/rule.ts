@@ -8,13 +8,17 @@ export interface Context {
   readonly skiff: Facts;
   /** Skiff's stored object before the request. */
   readonly before: Facts;
+  /** The earlier requests that Skiff has stored. */
+  readonly written: readonly Request[];
 }
 
 /** A fact of `before`: "true" if the two servers order the object's field managers differently, or Skiff has just reordered them. */
 export const REORDERED = 'reordered managers';
 
 /** Undefined means that the fact is absent. */
-export type Expected = string | undefined | RegExp | ((context: Context, fact: string) => string | RegExp | undefined);
+type Value = string | undefined | RegExp;
+export type Expected = Value | ((context: Context, fact: string) => Value);
+export type Answer = Readonly<Record<string, Value>>;
 export type KnownFact = readonly [name: RegExp, peer: Expected, skiff: Expected];
 
 /** Its lifetime is the versions of the peer that it applies to. */
@@ -34,25 +38,28 @@ export interface Known extends Lifetime {
   readonly skiff?: RegExp;
   /** Skiff's error comes before validation, so it cannot have the errors that the peer finds there. */
   readonly refusesEarly?: true;
+  /** Where only Skiff succeeds, it must return this. Default: the stored object with the request's changes. */
+  readonly answer?: (context: Context) => Answer;
+  /** The fields of the request that this write does not store. */
+  readonly ignores?: RegExp;
 }
+
+export const fits = (value: string | undefined, expected: Value): boolean =>
+  expected instanceof RegExp ? expected.test(value ?? '') : value === expected;
 
 export const ANY = /^/;
 export const PRESENT = /./;
 export const asBefore: Expected = ({ before }, fact) => before.get(fact);
 /** The value of a fact that says that a manager owns a field. */
-export const owned: Expected = ({ skiff }) => skiff.get('object apiVersion')?.slice(1, -1);
+export const owned = ({ skiff }: Context): string | undefined => skiff.get('object apiVersion')?.slice(1, -1);
+/** The field that a fact of managedFields names, up to its first list. */
+export const ownedField = (fact: string): string =>
+  fact.replace(/^\S+ \S+ \./, 'object ').replace(/\.([kv]:.*|\.)$/, '');
 
-const changed = ({ before, skiff }: Context): string[] =>
+export const changed = ({ before, skiff }: Context): string[] =>
   [...before.keys(), ...skiff.keys()].filter((key) => key !== REORDERED && before.get(key) !== skiff.get(key));
 export const keeps = (facts: RegExp) => (context: Context) => !changed(context).some((key) => facts.test(key));
 export const keepsSpec = keeps(/^object (?!metadata\.)/);
-
-/** The peer has changed one of these facts, or has refused the request for another reason. */
-export const peerChanges =
-  (facts: RegExp) =>
-  ({ peer, before }: Context) =>
-    peer.has('reason') ||
-    [...peer.keys(), ...before.keys()].some((key) => facts.test(key) && peer.get(key) !== before.get(key));
 
 export const RESOURCE_VERSION = /^object metadata\.resourceVersion$/;
 export const SAME_VERSION = `"${CURRENT_VERSION}"`;
