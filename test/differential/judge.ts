@@ -31,6 +31,24 @@ function errorsOf(facts: Facts) {
   });
 }
 
+const MESSAGE_STARTS: Readonly<Record<string, string>> = {
+  Invalid: 'Invalid value',
+  TypeInvalid: 'Invalid value',
+  Required: 'Required value',
+  Duplicate: 'Duplicate value',
+  Forbidden: 'Forbidden',
+  TooLong: 'Too long',
+};
+
+/** A rule names an error by its message, so the type that only Skiff gives to it must agree with that. */
+function hasRightTypes({ peer, skiff }: Context, field: string): boolean {
+  const typesOf = (facts: Facts) => facts.get(`error${field}`)?.split(',') ?? [];
+  return typesOf(skiff).every(
+    (type) =>
+      typesOf(peer).includes(type) || skiff.get(`message${field}`)?.includes(MESSAGE_STARTS[type] ?? type) === true,
+  );
+}
+
 /** One field, or a field and its parent. */
 function isSamePlace(a: string, b: string): boolean {
   const parentOf = (field: string) => field.replace(/(\.\w+|\[[^[]*\])$/, '');
@@ -60,7 +78,7 @@ function explainErrors(
       lone[side].filter(({ text, field }) => rule[side]?.test(text) && (!isPaired || hasCounterpart(field))),
     );
     if (rule.refusesEarly) named.push(lone.peer);
-    for (const error of named.flat()) if (left.delete(error)) used.add(rule);
+    for (const error of named.flat()) if (hasRightTypes(context, error.field) && left.delete(error)) used.add(rule);
   }
   if (code === context.peer.get('code')) {
     const settled = all.filter(({ field }) => !left.values().some((error) => error.field === field));

@@ -116,15 +116,20 @@ function wrongInObject(context: Context, rules: readonly Known[]): string[] {
   }
 
   const systemFields = Object.keys(system).map((field) => `object metadata.${field}`);
-  const touched = [...objectFacts(given), ...changed(context)];
+  // Managers are recorded before a gated field is dropped, but not for what a subresource cannot change.
+  const dropped = subresource ? [] : objectFacts(given).filter((fact) => isIgnored(fact) && !before.has(fact));
+  const moved = [...changed(context), ...dropped];
+  const touched = [...objectFacts(given).filter((fact) => !isIgnored(fact)), ...moved];
   const isOwnedRightly = (fact: string) =>
     skiff.get(fact) === before.get(fact) ||
+    // A manager that loses a struct's last member keeps the struct.
+    (skiff.has(fact) && skiff.get(fact) === before.get(`${fact}..`)) ||
     JSON.stringify(request.body).includes('managedFields') ||
     (skiff.has(fact)
       ? isWriters(fact, context) &&
         skiff.get(fact) === owned(context) &&
-        touched.some((one) => isWithin(one, ownedField(fact)) && !isIgnored(one))
-      : isWriters(fact, context) || changed(context).some((one) => isWithin(one, ownedField(fact))));
+        touched.some((one) => isWithin(one, ownedField(fact)))
+      : isWriters(fact, context) || moved.some((one) => isWithin(one, ownedField(fact))));
   return [...new Set([...skiff.keys(), ...before.keys(), ...objectFacts(given), ...systemFields])].filter((fact) =>
     fact.startsWith('managedFields') ? !isOwnedRightly(fact) : fact.startsWith('object ') && !isRight(fact),
   );

@@ -145,7 +145,10 @@ export class Scenario {
 
   #apply(path: string, manager: string, body: unknown, dryRun: boolean): Request {
     const contentType = 'application/apply-patch+yaml';
-    return { method: 'PATCH', path: withQuery(path, applyOptions(this.#chance, manager), dryRun), contentType, body };
+    // Kubernetes' YAML parser stops at a key of over 1,024 characters, and would not show what the rest does.
+    const parsable: unknown = JSON.parse(JSON.stringify(body).replace(/a{1001,}":/g, `${'a'.repeat(1000)}":`));
+    const target = withQuery(path, applyOptions(this.#chance, manager), dryRun);
+    return { method: 'PATCH', path: target, contentType, body: parsable };
   }
 
   *#operation(): Requests {

@@ -221,9 +221,12 @@ export const inAllVersions: readonly Known[] = [
     facts: [[/^object status\.qosClass$/, asRequested, ({ peer }) => qosClassOf(peer)]],
   },
   {
-    reason: "An apply in JSON may have keys of over 1,024 characters, which Kubernetes' YAML parser refuses.",
-    request: /apply-patch.*a{1025}":/,
-    peer: /^400: error decoding YAML/,
+    reason:
+      "An apply with a custom resource's deletionTimestamp that is no time is refused. Kubernetes ignores the field.",
+    request: /^PATCH \/apis\/differential\S* \S*apply-patch/,
+    when: sets(/^object metadata\.deletionTimestamp$/, /^"(?!\d{4}-\d\d-\d\dT[\d:.]+(Z|[+-]\d\d:\d\d)"$)/),
+    refusesEarly: true,
+    skiff: /^500: failed to convert new object .*parsing time/,
   },
   {
     reason: 'A PodGroup has no disruptionMode, since its feature gate is off. Kubernetes defaults it all the same.',
@@ -319,7 +322,7 @@ export const inAllVersions: readonly Known[] = [
     skiff: /^422 spec\.\S*: (\w+ value|Forbidden)/,
   },
   {
-    reason: "A CRD's default for a string must be a string. Kubernetes accepts a list if the format is unknown.",
+    reason: "A CRD's default for a string must be a string. Kubernetes accepts a list if the string has a format.",
     request: /customresourcedefinitions/,
     when: (context) => formatsOfListDefaults(context).every((format) => /^"[^"]/.test(format ?? '')),
     skiff: /^422 \S*\.default: .*must be of type string: "array"/,

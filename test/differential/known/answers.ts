@@ -44,11 +44,11 @@ export function deleted({ request, before }: Context): Answer {
   };
 }
 
-/** Depending on its kind, a DELETE that drops the last finalizer answers with a Status or with the object. */
+/** Depending on its kind, a DELETE that drops the last finalizer answers with a Status or with the object as it was. */
 export function deletedAtOnce(context: Context): Answer {
   const { before, skiff } = context;
   if (skiff.get('object kind') === '"Status"') return deleted(context);
-  const kept = [...before].filter(([fact]) => /^object (?!metadata\.finalizers)/.test(fact));
+  const kept = [...before].filter(([fact]) => fact.startsWith('object '));
   const generation = Number(before.get('object metadata.generation'));
   return {
     ...Object.fromEntries(kept),

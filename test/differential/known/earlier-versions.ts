@@ -5,7 +5,16 @@ import type { Facts } from '../facts.ts';
 import { valueAt } from '../json-paths.ts';
 import { errorsLike, isAmbiguous, isBeyondInt32, peerChanges, testsOnlyAbsentFields } from './causes.ts';
 import { isWithin, requested } from './requested.ts';
-import { type Context, type Known, keepsSpec, owned, PRESENT, sameGeneration, sameManagers } from './rule.ts';
+import {
+  type Answer,
+  type Context,
+  type Known,
+  keepsSpec,
+  owned,
+  PRESENT,
+  sameGeneration,
+  sameManagers,
+} from './rule.ts';
 
 /** Whether the fact shows a struct that had members and has lost them, and that a field manager still owns. */
 function isEmptied(key: string, { skiff, before }: Context): boolean {
@@ -30,6 +39,24 @@ function keepsDrivers({ peer, before }: Context): boolean {
   });
   const quoted = peer.get('message spec.drivers')?.match(/"Name":.*?(?=,"Allocatable")/g) ?? [];
   return quoted.length > 0 && quoted.every((driver) => stored.includes(driver.replace(/null$/, '[]')));
+}
+
+/** Undefined if the request empties neither the default backend nor its Service. */
+function errorsOfEmptiedBackend({ request, before }: Context): Answer | undefined {
+  const empties = (field: string) =>
+    requested(request).get(field) === '{}' && before.keys().some((key) => key.startsWith(`${field}.`));
+  if (empties('object spec.defaultBackend'))
+    return {
+      'error spec.defaultBackend': 'Invalid',
+      'message spec.defaultBackend': 'Invalid value: "": resource or service backend is required',
+    };
+  if (!empties('object spec.defaultBackend.service')) return undefined;
+  return {
+    'error spec.defaultBackend': 'Required',
+    'message spec.defaultBackend': 'Required value: port name or number is required',
+    'error spec.defaultBackend.service.name': 'Required',
+    'message spec.defaultBackend.service.name': 'Required value',
+  };
 }
 
 const AMBIGUOUS = /must not (have leading 0s|(be|have) an IPv4-mapped|have bits set beyond)/;
@@ -274,6 +301,20 @@ export const inEarlierVersions: readonly Known[] = [
         ),
     peer: /^422 \S+: Required value/,
     skiff: /^422 \S+: Required value/,
+  },
+  {
+    reason:
+      "An Ingress's default backend that an apply has emptied is validated, as in 1.36. Earlier versions remove it.",
+    removed: 36,
+    request: /\/ingresses\/.*apply-patch/,
+    when: (context) => errorsOfEmptiedBackend(context) !== undefined,
+    facts: [
+      [
+        /^(error|message) spec(\.defaultBackend(\.service\.name)?)?$/,
+        /^(Invalid|Invalid value: .*(service backend is required|`rules` must be specified))?$/,
+        (context, fact) => errorsOfEmptiedBackend(context)?.[fact],
+      ],
+    ],
   },
   {
     reason: 'A valueFrom that an apply has emptied is invalid, as in 1.36. Earlier versions remove it.',

@@ -56,7 +56,7 @@ function* nearMisses(
     if (
       (isAccepted && !/^(reason|error|message)/.test(key)) ||
       isOwnError ||
-      (rule.facts && key.startsWith('error') && skiff.has(key))
+      (key.startsWith('error') && skiff.has(key))
     )
       yield [`a wrong ${key}`, { skiff: edited(skiff, { [key]: 'wrong' }) }];
   }
@@ -81,6 +81,28 @@ test.for(known)('$reason', async (rule) => {
 
 test.for(causesMissed)('the near miss of "%s" with %s belongs to one rule', ([words]) => {
   expect(known.filter(({ reason }) => reason.includes(words))).toHaveLength(1);
+});
+
+test('an apply in JSON may have a key of over 1,024 characters, which the generator avoids', async () => {
+  const key = 'a'.repeat(1025);
+  const request = {
+    method: 'PATCH',
+    path: '/apis/differential.example.com/v1/blobs/subject?fieldManager=a',
+    contentType: 'application/apply-patch+yaml',
+    body: {
+      apiVersion: 'differential.example.com/v1',
+      kind: 'Blob',
+      metadata: { name: 'subject' },
+      spec: { [key]: 1 },
+    },
+  };
+  const { facts } = await servers[36].play({
+    title: '',
+    kind: 'blobs-differential-v1',
+    requests: [request],
+    expected: {},
+  });
+  expect(facts.get(`object spec.${key}`)).toBe('1');
 });
 
 test.for(knownLines)('the surface may have "%s", and no other value', (line) => {

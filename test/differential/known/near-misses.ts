@@ -56,6 +56,7 @@ export const causesMissed: readonly (readonly [string, string, Miss])[] = [
     },
   ],
   ['always computed', 'an update', { both: { code: '200' } }],
+  ['that is no time', 'a valid time', { request: ['2024-01-02', '2024-01-02T03:04:05Z'] }],
   ['returned as null', 'a request without that list', { request: ['conditions', 'storedVersions'] }],
   ['spec.replicas: 0', 'no finalizer', noFinalizer],
   ['not an empty object', 'no finalizer', noFinalizer],
@@ -151,6 +152,7 @@ export const causesMissed: readonly (readonly [string, string, Miss])[] = [
     'another driver',
     { peer: invalid('spec.other.driver', 'Invalid value: "": a lowercase RFC 1123 subdomain') },
   ],
+  ['default backend', 'a Service that is named', { request: ['"service":{}', '"service":{"name":"a"}'] }],
   ['format int32', 'the largest int32', { request: ['4294967297', '2147483647'] }],
   [
     'maxReplicas of 0',
