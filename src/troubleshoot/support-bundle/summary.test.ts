@@ -21,9 +21,9 @@ test("containerd's errors are shown only beside a problem, and those of its star
 test('failed checks and checks with warnings are listed with their remedies', () => {
   const [failed, warnings] = [new Section('Failed'), new Section('Warnings')];
   const checks = [
-    { name: 'API', healthy: true, message: 'Ready.' },
-    { name: 'Build', healthy: true, message: 'Another build runs.', warning: 'Restart the cluster.' },
-    { name: 'DNS', healthy: false, message: 'No answer.', remedy: 'See the log.' },
+    { name: 'API', healthy: true, message: 'Ready' },
+    { name: 'Build', healthy: true, message: 'Another build runs', warning: 'Restart the cluster.' },
+    { name: 'DNS', healthy: false, message: 'No answer', remedy: 'See the log.' },
   ] as const;
   reviewChecks(checks, failed, warnings);
   expect([failed, warnings].map((section) => section.render((text) => text))).toEqual([

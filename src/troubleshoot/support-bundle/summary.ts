@@ -45,8 +45,8 @@ export function verdict(findings: readonly Section[], gaps: Section): string {
 /** Adds the checks of `skiff status` that failed or warn, each with its remedy. */
 export function reviewChecks(checks: readonly CheckResult[], failed: Section, warnings: Section): void {
   for (const check of checks) {
-    if (!check.healthy) failed.add(`${check.name}: ${check.message} ${check.remedy}`);
-    else if (check.warning) warnings.add(`${check.name}: ${check.message} ${check.warning}`);
+    if (!check.healthy) failed.add(`${check.name}: ${check.message}. ${check.remedy}`);
+    else if (check.warning) warnings.add(`${check.name}: ${check.message}. ${check.warning}`);
   }
 }
 
