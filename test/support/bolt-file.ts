@@ -22,3 +22,24 @@ export const boltDatabase = (version = '3.5.0'): Buffer =>
       leaf(5, '2', Buffer.from('{"isLearner":true}')),
     ].map((page) => Buffer.concat([page], BOLT_PAGE)),
   );
+
+interface Buckets {
+  readonly [key: string]: string | Buckets;
+}
+
+function pageOf(id: number, buckets: Buckets): Buffer {
+  const rows = Object.entries(buckets).map(([key, value]) => ({
+    key: Buffer.from(key),
+    flags: typeof value === 'string' ? 0 : 1,
+    value: typeof value === 'string' ? Buffer.from(value) : Buffer.concat([uint32s(0, 0, 0, 0), pageOf(0, value)]),
+  }));
+  const data = rows.map(({ key, value }) => Buffer.concat([key, value]));
+  const elements = rows.map(({ key, flags, value }, i) =>
+    uint32s(flags, 16 * (rows.length - i) + Buffer.concat(data.slice(0, i)).length, key.length, value.length),
+  );
+  return Buffer.concat([uint32s(id, 0, (rows.length << 16) + 2, 0), ...elements, ...data]);
+}
+
+/** A bbolt file with these nested buckets, which must fit into one page. */
+export const boltDatabaseOf = (buckets: Buckets): Buffer =>
+  Buffer.concat([meta(2, 1), meta(2, 2), pageOf(2, buckets)].map((page) => Buffer.concat([page], BOLT_PAGE)));

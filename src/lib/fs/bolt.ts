@@ -107,14 +107,34 @@ function withFile<T>(file: string, read: (fd: number) => T): T {
   }
 }
 
-/** The keys and values of a small, perhaps nested bucket; none if it is absent. Throws a RangeError for damage. */
-export const readBucket = (file: string, ...path: readonly string[]): Map<string, Buffer> =>
+export interface Bucket {
+  readonly entries: Map<string, Buffer>;
+  /** A nested bucket, which is empty if it is absent. */
+  open(...path: readonly string[]): Bucket;
+}
+
+function bucketOf(tree: Tree, found: Iterable<Entry>): Bucket {
+  const entries = new Map([...found].map(({ key, value }) => [key.toString('latin1'), value]));
+  const bucket: Bucket = {
+    entries,
+    open: (name, ...rest) =>
+      name === undefined
+        ? bucket
+        : bucketOf(tree, entries.has(name) ? tree.entries(entries.get(name)) : []).open(...rest),
+  };
+  return bucket;
+}
+
+/** Lets `read` walk the small buckets of one commit. Throws a RangeError for damage. */
+export const readBolt = <T>(file: string, read: (root: Bucket) => T): T =>
   withFile(file, (fd) => {
     const tree = new Tree(fd);
-    const read = (bucket?: Buffer) =>
-      new Map([...tree.entries(bucket)].map(({ key, value }) => [key.toString('latin1'), value]));
-    return path.reduce((parent, name) => (parent.has(name) ? read(parent.get(name)) : new Map()), read());
+    return read(bucketOf(tree, tree.entries()));
   });
+
+/** The keys and values of a small, perhaps nested bucket; none if it is absent. Throws a RangeError for damage. */
+export const readBucket = (file: string, ...path: readonly string[]): Map<string, Buffer> =>
+  readBolt(file, (root) => root.open(...path).entries);
 
 /** What is wrong with the first 16 MiB of the file's structure. Values have no checksums. The file may be in use. */
 export const boltDamage = (file: string): string | undefined =>

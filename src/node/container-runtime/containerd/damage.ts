@@ -1,14 +1,15 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { pauseImage } from '../../../kube/api/contracts/pause-image.ts';
 import { unlessErrno } from '../../../lib/errors/errno.ts';
 import { boltDamage, readBucket } from '../../../lib/fs/bolt.ts';
+import { imagesWithDamagedManifest, META_DB } from './damaged-manifests.ts';
 import { damagedImageOf } from './layer-stamp.ts';
 
-// Damage to containerd's databases, which nothing can rebuild. `dataDir` is DATA_DIR/containerd.
+// Damage to containerd's databases and images, which nothing can rebuild. `dataDir` is DATA_DIR/containerd.
 
-const META = 'io.containerd.metadata.v1.bolt/meta.db';
 const SNAPSHOTTERS = ['overlayfs', 'native'].map((name) => `io.containerd.snapshotter.v1.${name}`);
-const DATABASES = [META, ...SNAPSHOTTERS.map((dir) => `${dir}/metadata.db`)];
+const DATABASES = [META_DB, ...SNAPSHOTTERS.map((dir) => `${dir}/metadata.db`)];
 /** Holds the cause, for damage that only containerd finds. */
 const NOTE = 'skiff-damage';
 /** Inside the root, which may be a file system of its own. */
@@ -28,7 +29,7 @@ export function noteDamage(dataDir: string, cause: string | undefined): void {
 /** containerd would begin a new database, and then delete all layers as garbage or collide with them. */
 export function lostDatabase(dataDir: string): string | undefined {
   const lost = SNAPSHOTTERS.filter((dir) => hasLayers(dataDir, dir))
-    .flatMap((dir) => [META, `${dir}/metadata.db`])
+    .flatMap((dir) => [META_DB, `${dir}/metadata.db`])
     .find((name) => !hasContent(inRoot(dataDir, name)));
   return lost && `${lost} is missing or empty`;
 }
@@ -51,7 +52,10 @@ export function runtimeDamage(dataDir: string, isRunning: boolean): string | und
     const image = /^\d+$/.test(name) && damagedImageOf(join(snapshots, name));
     if (image) return `files of the image ${image} were changed or lost in ${join(snapshots, name)}`;
   }
-  if (isRunning && !existsSync(inRoot(dataDir, META))) return `${META} is missing`;
+  // The pause image is replaced instead. Each image also has its ID as a name.
+  const [image] = imagesWithDamagedManifest(dataDir, (name) => name !== pauseImage && !name.startsWith('sha256:'));
+  if (image) return `the manifest or configuration of the image ${image} was changed or lost`;
+  if (isRunning && !existsSync(inRoot(dataDir, META_DB))) return `${META_DB} is missing`;
   return lostDatabase(dataDir) ?? unlessErrno(['ENOENT'], () => readFileSync(inRoot(dataDir, NOTE), 'utf8'));
 }
 

@@ -5,6 +5,7 @@ import { Readable } from 'node:stream';
 import { pauseImage } from '../../../kube/api/contracts/pause-image.ts';
 import { ignoreErrno } from '../../../lib/errors/errno.ts';
 import type { Logger } from '../../../lib/log.ts';
+import { imagesWithDamagedManifest } from '../containerd/damaged-manifests.ts';
 import { configuredSnapshotter } from '../containerd/snapshotter.ts';
 import type { CriClient } from '../cri/client.ts';
 import { hostMachine, packPauseImage } from '../pause/image.ts';
@@ -37,7 +38,7 @@ export function pauseImageKeeper(cri: CriClient, dataDir: string, log: Logger): 
   let known: string | undefined;
   let hasRepairFailed = false;
   const verify = async () => {
-    if (hasRepairFailed || (known && (await isPauseProgram(known)))) return;
+    if (hasRepairFailed || (known && (await isPauseProgram(known)) && !hasDamagedManifest(dataDir))) return;
     const found = await inspect(cri, dataDir);
     known = found.file;
     if (found.isIntact) return;
@@ -58,6 +59,9 @@ export function pauseImageKeeper(cri: CriClient, dataDir: string, log: Logger): 
   };
 }
 
+const hasDamagedManifest = (dataDir: string) =>
+  imagesWithDamagedManifest(dataDir, (name) => name === pauseImage).length > 0;
+
 async function isPauseProgram(file: string): Promise<boolean> {
   const program = pauseProgram(hostMachine());
   const found = await stat(file).catch(ignoreErrno('ENOENT'));
@@ -65,6 +69,7 @@ async function isPauseProgram(file: string): Promise<boolean> {
 }
 
 async function inspect(cri: CriClient, dataDir: string): Promise<{ isIntact: boolean; file?: string }> {
+  if (hasDamagedManifest(dataDir)) return { isIntact: false };
   const snapshotter = await configuredSnapshotter(dataDir);
   try {
     // The view of a single layer is a directory, except with a snapshotter that a drop-in has chosen.
