@@ -25,7 +25,8 @@ const GARBAGE = '{[damaged';
 
 const kindOf = (path: string) =>
   path
-    .replace(/[0-9a-f][0-9a-f-]{7,}|(?<=access-)\w+|(?<![a-z])\d[\d._]*\d|\b\d\b/g, '*')
+    .replace(/[0-9a-f][0-9a-f-]{7,}|(?<=access-)\w+/g, '*')
+    .replace(/(?<![a-z])\d[\d._]*\d|\b\d\b/g, '*')
     .replace(/(\/builds|\/fs\/\w+|cni.plugins|container-logs|published)\/.*/, '$1/*');
 
 /** A file keeps its inode, as after a fault of the disk. A running program cannot be written, and is replaced. */
@@ -51,7 +52,7 @@ async function fileFaults(host: Host): Promise<Fault[]> {
         name: `${verb} ${kind}`,
         group: `${verb} ${isDatabase ? kind : (/.*(\/volumes|\/snapshots|\/sandboxes)/.exec(kind)?.[0] ?? kind.split('/').slice(0, -1).slice(0, 6).join('/'))}`,
         script:
-          (kind.endsWith('data.mdb') ? `skiff backup create --no-volumes ${BACKUP_FILE}\n` : '') +
+          (kind.endsWith('data.mdb') ? `rm -f ${BACKUP_FILE}; skiff backup create --no-volumes ${BACKUP_FILE}\n` : '') +
           each(
             `[ -e "$f" ] || [ -L "$f" ] || continue; mkdir -p "saved\${f%/*}"; cp -aT --remove-destination "$f" "saved$f"; ${damage}`,
           ),

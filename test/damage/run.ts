@@ -65,7 +65,7 @@ async function attempt(role: Role, names: readonly string[]): Promise<void> {
   for (const { script } of faults) await cluster[role].sh('bash -e', script);
   const judge = async (): Promise<Outcome | undefined> => {
     if (faults.length === 1) return trial.judge(first);
-    return (await trial.recovers(GROUP_MS)) ? { verdict: 'healed', detail: '' } : undefined;
+    return (await trial.heals(GROUP_MS)) ? { verdict: 'healed', detail: '' } : undefined;
   };
   const outcome = await judge().catch((error: unknown): Outcome => {
     if (error instanceof DataLoss) return { verdict: 'DATA LOST', detail: error.message };
@@ -75,6 +75,8 @@ async function attempt(role: Role, names: readonly string[]): Promise<void> {
   if (outcome)
     for (const { name } of faults) record(outcome.verdict, `${role}: ${name} (${seconds} s)`, outcome.detail);
   if (outcome && isFailure(outcome.verdict)) console.log((await cluster[role].attempt(EVIDENCE)).stdout);
+  // A repair has replaced the damaged files, and the saved ones no longer fit.
+  if (outcome?.verdict === 'repaired') return;
   for (const { undo } of faults) await cluster[role].attempt('bash', undo ?? '');
   const isIntact = outcome?.verdict === 'healed' || outcome?.verdict === 'put back';
   const isUsable = first.undo && (isIntact || (await trial.recovers(0).catch(() => false)));

@@ -9,6 +9,8 @@ import { BACKUP_FILE, type Fault } from './faults.ts';
 
 const HEAL_MS = 120_000;
 const PAUSE_MS = 10_000;
+/** With such a remedy, `status` says that waiting will not help. */
+const COSTLY_REMEDY = /up --repair|restore FILE/;
 
 export interface Outcome {
   /** Those in capitals fail the sweep. */
@@ -36,14 +38,18 @@ export class Trial {
   }
 
   /** Whether `status` passes and the application works within that time. */
-  async recovers(withinMs: number): Promise<boolean> {
+  async recovers(withinMs: number, isFinal = (_advice: string) => false): Promise<boolean> {
     for (const deadline = performance.now() + withinMs; ; await sleep(PAUSE_MS)) {
       const isLast = performance.now() + PAUSE_MS > deadline;
       // In this order, since a failing application takes long to time out.
       this.#advice = await this.#complaint();
       if (!this.#advice && !(await this.#failure())) return true;
-      if (isLast) return false;
+      if (isLast || isFinal(this.#advice ?? '')) return false;
     }
+  }
+
+  heals(withinMs: number): Promise<boolean> {
+    return this.recovers(withinMs, (advice) => COSTLY_REMEDY.test(advice));
   }
 
   async judge(fault: Fault): Promise<Outcome> {
@@ -52,7 +58,7 @@ export class Trial {
     const early = this.#advice ?? '';
     const isNamed = (advice: string) => fault.clues.some((clue) => advice.includes(clue));
     // A message that names the damage need not be waited out.
-    if (!isNamed(early) && (await this.recovers(deadline - performance.now())))
+    if (!isNamed(early) && (await this.heals(deadline - performance.now())))
       return { verdict: 'healed', detail: early };
     const advice = this.#advice;
     // The status on the server must also know of a joined node's fault.
