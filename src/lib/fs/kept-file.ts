@@ -20,10 +20,12 @@ const hasBirthTimes = () => (isStatx ??= statOf('/proc')?.birthtimeMs === 0);
 export class KeptFile {
   readonly path: string;
   readonly #check: (text: string) => unknown;
+  readonly #isOptional: boolean;
   #valid: { readonly text: string; readonly mode: number; readonly stamp: string } | undefined;
 
-  /** `check` throws, or returns something false, for a damaged content. */
-  constructor(path: string, check: (text: string) => unknown) {
+  /** `check` throws, or returns something false, for a damaged content. An optional file stays deleted. */
+  constructor(path: string, check: (text: string) => unknown, { isOptional = false } = {}) {
+    this.#isOptional = isOptional;
     this.path = path;
     this.#check = check;
     this.isDamaged();
@@ -32,6 +34,7 @@ export class KeptFile {
   /** Whether a file that was valid no longer is. Costs one stat while it is unchanged. */
   isDamaged(): boolean {
     const stats = statOf(this.path);
+    if (!stats && this.#isOptional) this.#valid = undefined;
     if (!stats) return this.#valid !== undefined;
     const stamp = `${stats.ino} ${stats.size} ${stats.ctimeMs}`;
     if (stamp === this.#valid?.stamp || !stats.isFile() || stats.size > MAX_BYTES) return false;

@@ -35,7 +35,9 @@ export function checkState(paths: ClusterPaths, pid: number): CheckResult {
   try {
     checkPki(paths.certificates, pkiReader(paths.certificates));
   } catch (error) {
-    return { name, healthy: false, message: messageOf(error), remedy: 'Repair it now: the next start will fail.' };
+    const remedy =
+      'Keep the server running: within a minute it restores a file that it has seen intact. Otherwise repair it now, or the next start will fail.';
+    return { name, healthy: false, message: messageOf(error), remedy };
   }
   const lock = lockFile(paths.database);
   if (detachedFile(lock, pid))

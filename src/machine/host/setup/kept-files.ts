@@ -1,4 +1,4 @@
-import { createPrivateKey, X509Certificate } from 'node:crypto';
+import { createPrivateKey, createPublicKey, X509Certificate } from 'node:crypto';
 import { extname, join } from 'node:path';
 import { loadKubeconfig } from '../../../kube/client/http/kubeconfig.ts';
 import { KeptFile } from '../../../lib/fs/kept-file.ts';
@@ -33,21 +33,33 @@ const names = {
   },
 } satisfies Record<Component, Record<'dataDir' | 'runDir', string[]>>;
 
+/** A server's rotations make and delete these. It starts without one, but not with a damaged one. */
+const optionalPkiFiles = [
+  ...['sa.pub', 'sa-previous.pub', 'sa-retired.pub', 'sa-next.key'],
+  ...['ca', 'front-proxy-ca'].flatMap((name) => [`${name}-previous.crt`, `${name}-cross.crt`]),
+];
+
 const checks: Record<string, (text: string, path: string) => unknown> = {
   '.json': (text) => jsonParse(text.trim()),
   '.crt': (text) => new X509Certificate(text),
   '.key': (text) => createPrivateKey(text),
+  '.pub': (text) => createPublicKey(text),
   '.pem': (text) => new X509Certificate(text).checkPrivateKey(createPrivateKey(text)),
   // kubectl may have edited it, so it need not have a current context.
   '.kubeconfig': (text, path) => /^current-context: ""$/m.test(text) || loadKubeconfig(path),
   '': (text) => /^skiff[\w-]*$/.test(text),
 };
 
+const keep = (path: string, isOptional = false) =>
+  new KeptFile(path, (text) => checks[extname(path)]?.(text, path), { isOptional });
+
 /** The files that a running component puts back. */
-export const keptFiles = (paths: ClusterPaths, component: Component): KeptFile[] =>
-  (['dataDir', 'runDir'] as const)
-    .flatMap((dir) => names[component][dir].map((name) => join(paths[dir], name)))
-    .map((path) => new KeptFile(path, (text) => checks[extname(path)]?.(text, path)));
+export const keptFiles = (paths: ClusterPaths, component: Component): KeptFile[] => [
+  ...(['dataDir', 'runDir'] as const).flatMap((dir) =>
+    names[component][dir].map((name) => keep(join(paths[dir], name))),
+  ),
+  ...(component === 'server' ? optionalPkiFiles.map((name) => keep(join(paths.dataDir, 'pki', name), true)) : []),
+];
 
 /** The sockets, mount points and watched directories that only a start of the agent makes. */
 export const madeByAgentStart = ({ stopSocket, containerd, cniBinDir, agentDir }: ClusterPaths): string[] => [

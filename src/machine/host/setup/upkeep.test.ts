@@ -94,3 +94,17 @@ test('each kind of kept file is known to be damaged by its content', () => {
   for (const file of [...broken, cgroup]) host.write(file, 'x');
   expect(damaged()).toEqual([...broken, pem, cgroup]);
 });
+
+test('an emptied sa.pub is restored, and a deleted one is forgotten', async () => {
+  const host = new FakeHost();
+  const { certificates } = host.setUp().paths;
+  ensureCertificates(certificates, { hostnames: [], ips: [] });
+  const file = join(certificates, 'sa.pub');
+  const [content, { pass }] = [readFileSync(file, 'utf8'), setUp('server', host)];
+  host.write(file, '');
+  expect([await pass(), readFileSync(file, 'utf8')]).toEqual(['FilesRestored: Restored /data/pki/sa.pub', content]);
+  rmSync(file);
+  expect([await pass(), existsSync(file)]).toEqual(['', false]);
+  host.write(file, 'of another key');
+  expect(await pass()).toBe('');
+});
