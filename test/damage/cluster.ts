@@ -15,6 +15,9 @@ export type DamageCluster = Awaited<ReturnType<typeof startCluster>>;
 /** A server with a node, and a joined node, each with an instance of the application. */
 export async function startCluster() {
   const lan = await Lan.create();
+  // After a signal, its handler and the failing trial both clean up.
+  let removal: Promise<void> | undefined;
+  const remove = () => (removal ??= lan[Symbol.asyncDispose]());
   try {
     const [server, agent] = [await lan.add('one'), await lan.add('two')];
     for (const machine of lan.machines) await Promise.all([machine.sh(OWN_DISKS), copyBusybox(machine)]);
@@ -25,9 +28,9 @@ export async function startCluster() {
     const judge = new Judge(server);
     const requireWorking = (machine: Machine) => judge.requireWorking(machine, machine === server ? agent : server);
     await eventually(() => requireWorking(agent), { withinMs: 180_000 });
-    return { server, agent, requireWorking, [Symbol.asyncDispose]: () => lan[Symbol.asyncDispose]() };
+    return { server, agent, requireWorking, [Symbol.asyncDispose]: remove };
   } catch (error) {
-    await lan[Symbol.asyncDispose]();
+    await remove();
     throw error;
   }
 }
