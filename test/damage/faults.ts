@@ -27,6 +27,7 @@ const kindOf = (path: string) =>
   path
     .replace(/[0-9a-f][0-9a-f-]{7,}|(?<=access-)\w+/g, '*')
     .replace(/(?<![a-z])\d[\d._]*\d|\b\d\b/g, '*')
+    .replace('*.*', '*')
     .replace(/(\/builds|\/fs\/\w+|cni.plugins|container-logs|published)\/.*/, '$1/*');
 
 /** A file keeps its inode, as after a fault of the disk. A running program cannot be written, and is replaced. */

@@ -9,8 +9,8 @@ import { BACKUP_FILE, type Fault } from './faults.ts';
 
 const HEAL_MS = 120_000;
 const PAUSE_MS = 10_000;
-/** With such a remedy, `status` says that waiting will not help. */
-const COSTLY_REMEDY = /up --repair|restore FILE/;
+/** `status` says this of damage that Skiff does not mend unasked, so waiting will not help. */
+const LASTING_DAMAGE = /is damaged/;
 
 export interface Outcome {
   /** Those in capitals fail the sweep. */
@@ -48,8 +48,9 @@ export class Trial {
     }
   }
 
+  /** Like `recovers`, but gives up once `status` names lasting damage. */
   heals(withinMs: number): Promise<boolean> {
-    return this.recovers(withinMs, (advice) => COSTLY_REMEDY.test(advice));
+    return this.recovers(withinMs, (advice) => LASTING_DAMAGE.test(advice));
   }
 
   async judge(fault: Fault): Promise<Outcome> {
