@@ -19,6 +19,8 @@ const LIST_FILES = `find /var/lib/skiff /run/skiff /var/lib/skiff/agent/kubelet/
   \\( -path /var/lib/skiff/volumes -o -name '*~local-volume' \\) -prune -o ! -type d ! -fstype nsfs \\( -fstype ext4 -o -fstype tmpfs \\) -printf '%y %p\\n' || true`;
 /** A pod may edit these, so their content is its own. */
 const POD_WRITABLE = /etc-hosts$|\/sandboxes\//;
+/** These are tried alone, since a group with one of them cannot heal. */
+const NEEDS_REPAIR = /\.m?db$|\/blobs\/|\/fs\/bin\//;
 /** Nothing can rebuild the store, so its faults begin with a backup. */
 export const BACKUP_FILE = 'backup.tar.gz';
 const GARBAGE = '{[damaged';
@@ -51,7 +53,7 @@ async function fileFaults(host: Host): Promise<Fault[]> {
         elif [ -f "$f" ] && [ ! -L "$f" ] && { [ ! -s "$f" ] || [ "$(head -c2 "$f")" = '{[' ]; }; then cat "saved$f" >"$f"; fi || true`);
       return {
         name: `${verb} ${kind}`,
-        group: `${verb} ${isDatabase ? kind : (/.*(\/volumes|\/snapshots|\/sandboxes)/.exec(kind)?.[0] ?? kind.split('/').slice(0, -1).slice(0, 6).join('/'))}`,
+        group: `${verb} ${NEEDS_REPAIR.test(kind) ? kind : (/.*(\/volumes|\/snapshots|\/sandboxes)/.exec(kind)?.[0] ?? kind.split('/').slice(0, -1).slice(0, 6).join('/'))}`,
         script:
           (kind.endsWith('data.mdb') ? `rm -f ${BACKUP_FILE}; skiff backup create --no-volumes ${BACKUP_FILE}\n` : '') +
           each(
