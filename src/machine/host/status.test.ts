@@ -15,11 +15,13 @@ import { leases } from '../../kube/api/coordination/v1.gen.ts';
 import { configmaps } from '../../kube/api/core/v1.gen.ts';
 import { HOLD_ANNOTATION, HOLD_FOR_RESTORE } from '../../kube/api/helpers/local-volumes.ts';
 import { formatTime } from '../../kube/schema/scalars/time.ts';
+import { skiffBuild } from '../../lib/version.ts';
 import { dropInErrorFile } from '../../node/container-runtime/containerd/containerd.ts';
 import { CriClient } from '../../node/container-runtime/cri/client.ts';
 import { writeFiles } from '../data-dir/files.testing.ts';
 import { writeReport } from '../manifests/report.ts';
 import { encodeQuarantine } from '../supervisor/crash-guard/quarantine-file.ts';
+import { writeLaunch } from '../supervisor/launch-record.ts';
 import { stopComponent } from '../supervisor/supervision.ts';
 import { checkBackups } from './checks/backup-check.ts';
 import { checkCertificates } from './checks/certificate-checks.ts';
@@ -79,6 +81,21 @@ test('reports a cluster that is absent, stopped in an upgrade, and partly runnin
     '',
     expect.stringMatching(/^FAIL.* expired .*logs server/),
   ]);
+});
+
+test('a cluster that has stopped on an emptied copy of the build names that as the cause', async () => {
+  const host = new FakeHost();
+  const { dataDir } = host.setUp().paths;
+  const script = join(dataDir, 'builds', `${skiffBuild.replace(/[^\w.]/g, '-')}-12345678`, 'dist', 'skiff.mjs');
+  host.write(script, '');
+  writeLaunch(dataDir, 'server', { args: [], cwd: '/', script });
+  expect(await status(dataDir, async () => passed('workloads', 'fine'))).toMatchObject({
+    state: 'stopped',
+    checks: [
+      { name: 'files', message: expect.stringMatching(/^Skiff's copy of itself in .* is damaged$/) },
+      { name: 'cluster', causedBy: 'files' },
+    ],
+  });
 });
 
 test.each([

@@ -87,6 +87,7 @@ export async function status(dataDir: string, checkWorkloads: WorkloadCheck): Pr
       ...(await checkUpgrade(paths)),
       ...(await checkDamage(installation)),
       ...checkStoreFile(paths, false),
+      ...checkBuildCopy(installation),
       failed('cluster', `The cluster in ${paths.dataDir} is stopped.`, `Start it: ${startCommand(installation)}`),
     ]);
   const nodeChecks =

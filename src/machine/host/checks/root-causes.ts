@@ -15,7 +15,7 @@ const EFFECTS: readonly (readonly [cause: RegExp, consequences?: RegExp])[] = [
     /^own node: .*DiskPressure|ENOSPC|EROFS|no space left|read-only file system|^(etcd|writes):|^(server|agent): restarting|^runtime: no answer/i,
   ],
   [/^files: etcd/, /^(cluster|etcd):|^server: (not running|restarting)/],
-  [/^files: Skiff's copy/, /^(server|agent): (not running|restarting)|pod network: cannot probe/],
+  [/^files: Skiff's copy/, /^cluster:|^(server|agent): (not running|restarting)|pod network: cannot probe/],
   [/^files:/, /^cluster:|^(node \S+: )?(agent: (not running|restarting)|(kubelet|runtime|sandbox):)/],
   [/^clock:/, /^(certificates|kubeconfig):|certificate (has expired|is not yet valid)/],
   [/^certificates:/, /certificate (has expired|is not yet valid)/],
