@@ -78,6 +78,9 @@ export function isOwnEvent(event: string, context: Context): boolean {
     Unhealthy: ['unready', 'doomed'].some((word) => wordOf(word, event, context) !== undefined),
     FailedPostStartHook: hook,
     FailedPreStopHook: container?.lifecycle?.preStop,
+    InvalidEnvironmentVariable:
+      /: envFrom skips keys a, b in Secret \S+\/binary: /.test(event) &&
+      container?.envFrom?.some(({ secretRef }) => secretRef?.name === 'binary'),
     FailedMount: spec.volumes,
     DNSConfigForming: spec.dnsConfig,
   };

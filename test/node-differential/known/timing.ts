@@ -137,7 +137,8 @@ export const timing: readonly KnownDifference[] = [
     matches: ({ fact, peer }, context) => {
       const probe = failedProbe(fact, context);
       if (!probe || !isEnding(fact, context[peer ? 'peer' : 'skiff'], context)) return false;
-      if (probe.exec) return ENDED_TASK.test(fact);
+      // A command that is killed with its container fails without output.
+      if (probe.exec) return ENDED_TASK.test(fact) || fact.endsWith(' probe failed: ');
       if (probe.tcpSocket) return /probe failed: .*(connection reset|i\/o timeout|no route to host)/.test(fact);
       return (
         !!probe.httpGet &&
