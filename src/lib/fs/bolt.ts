@@ -107,7 +107,7 @@ function withFile<T>(file: string, read: (fd: number) => T): T {
   }
 }
 
-export interface Bucket {
+interface Bucket {
   readonly entries: Map<string, Buffer>;
   /** A nested bucket, which is empty if it is absent. */
   open(...path: readonly string[]): Bucket;
