@@ -37,6 +37,18 @@ test.each([
   });
 });
 
+test('a report that starts with a subchart returns to the parent chart, and other errors stay as they are', () => {
+  const report = new HelmError(`${heading}db:\n- at '/size': wrong\nweb:\n- at '/replicas': wrong`);
+  expect(locateSchemaErrors(report, 'web', files)).toMatchObject({
+    problems: [
+      { line: 4, message: 'db.size: wrong' },
+      { line: 2, message: 'replicas: wrong' },
+    ],
+  });
+  for (const error of [new HelmError(`${heading}web:\n`), new HelmError('timed out'), new Error(report.message)])
+    expect(locateSchemaErrors(error, 'web', files)).toBe(error);
+});
+
 test('a file above the parse limit is split for Helm without being parsed', async () => {
   const written: unknown[] = [];
   const workspace = { dir: '', write: async (_: string, text: unknown) => String(written.push(text)) };

@@ -1,6 +1,7 @@
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { setImmediate } from 'node:timers/promises';
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test, vi } from 'vitest';
 import { memoryCluster } from '../../../test/support/served-cluster.ts';
 import { ADDON_SETTINGS } from '../../addons/manager/exports.ts';
@@ -9,6 +10,7 @@ import { configmaps, events, namespaces } from '../../kube/api/core/v1.gen.ts';
 import { InformerFactory } from '../../kube/client/informer.ts';
 import { createEventRecorder } from '../../kube/client/recorder.ts';
 import { realClock as clock, FakeClock } from '../../lib/async/clock.ts';
+import { timeSlices } from '../../lib/async/time-slices.ts';
 import { silent as log } from '../../lib/log.ts';
 import { startCluster, type TestCluster } from '../../testing/cluster/index.ts';
 import { applyManifests } from './apply.ts';
@@ -218,4 +220,17 @@ test('a problem is retried soon and then more slowly, and an optional directory 
   await fake.advance(0);
   await optional.stop();
   expect(report()).toEqual([]);
+});
+
+test('a sync waits for its next time slice before a file, and ends there if it was stopped meanwhile', async () => {
+  await sync();
+  write('late.yaml', 'not: [yaml');
+  using _over = vi.spyOn(timeSlices.background, 'over', 'get').mockReturnValueOnce(true);
+  using _next = vi.spyOn(timeSlices.background, 'next').mockImplementationOnce(async () => {
+    await setImmediate();
+    deployer.stop();
+  });
+  using warn = vi.spyOn(options.recorder, 'event');
+  expect(await deployer.sync(deployer.scan())).toBe(false);
+  expect(warn).not.toHaveBeenCalled();
 });

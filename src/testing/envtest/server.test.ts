@@ -8,6 +8,7 @@ import { MemoryStore } from '../../control-plane/store/memory.ts';
 import { deployments } from '../../kube/api/apps/v1.gen.ts';
 import {
   configmaps,
+  endpoints,
   namespaces,
   nodes,
   persistentvolumeclaims,
@@ -134,4 +135,11 @@ test('history is compacted every five minutes, as by kube-apiserver', async () =
   expect(compact.mock.calls).toEqual([]);
   await clock.advance(1_000);
   expect(compact.mock.calls).toEqual([[7]]);
+});
+
+test('--advertise-address is the endpoint of the Service kubernetes', async () => {
+  const { client } = await start({}, '--advertise-address=192.0.2.7');
+  await eventually(async () => (await client.resource(endpoints).get('default', 'kubernetes')).subsets).toMatchObject([
+    { addresses: [{ ip: '192.0.2.7' }] },
+  ]);
 });

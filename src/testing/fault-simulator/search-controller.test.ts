@@ -118,6 +118,24 @@ test('a check that needs two actions need not hold between them', async () => {
   expect(await check(define, { seeds: 1, nodes: 1, searchRuns: 1 })).toMatch(/^simulateFaults passed/);
 });
 
+test('a request that the API server refuses each time fails a test without checks', async () => {
+  const define = idle({
+    sequences: [['create']],
+    controller({ client, clock, informers }) {
+      const create = (name: string) =>
+        void client
+          .resource(secrets)
+          .create('default', { metadata: { name } })
+          .catch(() => clock.after(100, () => create(name)));
+      const onAdd = () => ['valid', 'A'].forEach(create);
+      informers.informer(configmaps, { fieldSelector: 'metadata.name=a' }).addHandler({ onAdd });
+    },
+  });
+  expect(await check(define, { ...quick, faults: [] })).toMatch(
+    /"create secrets default\/A" is refused each time: Secret "A" is invalid/,
+  );
+});
+
 test('a test in which no fault takes effect fails', async () => {
   expect(await check(idle({ eventually: () => true }), { ...quick, faults: ['lost-response'] })).toMatch(
     /^simulateFaults injected no fault/,

@@ -163,6 +163,35 @@ test("PodTolerationRestriction applies the namespace's default tolerations and w
   ).toEqual([{ operator: 'Exists' }]);
 });
 
+test.each([
+  ['[{', 'unexpected end of JSON input'],
+  ['x', "invalid character 'x' looking for beginning of value"],
+  ['{}', 'json: cannot unmarshal into Go value of type []v1.Toleration'],
+  ['[1]', 'json: cannot unmarshal into Go value of type []v1.Toleration'],
+])("PodTolerationRestriction fails with 500 if the namespace's tolerations are %s", async (text, message) => {
+  const readers = inNamespace({ 'scheduler.alpha.kubernetes.io/defaultTolerations': text });
+  await expect(runPlugins([podTolerationRestriction(readers, {})], pod())).rejects.toMatchObject({
+    status: { code: 500, message },
+  });
+});
+
+test("PodTolerationRestriction uses the cluster's lists unless the namespace has its own, even empty ones", async () => {
+  const tolerations = [{ key: 'k', operator: 'Exists' }] as const;
+  const run = (annotations: Record<string, string>, spec = {}) =>
+    runPlugins(
+      [podTolerationRestriction(inNamespace(annotations), { default: tolerations, whitelist: tolerations })],
+      pod(spec),
+    );
+  const other = { tolerations: [{ key: 'z', operator: 'Exists' }] };
+  const empty = {
+    'scheduler.alpha.kubernetes.io/defaultTolerations': '',
+    'scheduler.alpha.kubernetes.io/tolerationsWhitelist': '',
+  };
+  expect((await run({})).object).toMatchObject({ spec: { tolerations } });
+  await expect(run({}, other)).rejects.toThrow('conflict with its cluster whitelist');
+  expect((await run(empty, other)).object).toMatchObject({ spec: other });
+});
+
 test('EventRateLimit refills over time', async () => {
   const clock = new FakeClock();
   const plugins = [eventRateLimit([{ type: 'Namespace', qps: 1, burst: 2 }], clock)];

@@ -145,6 +145,22 @@ const encrypting = (...names: string[]) => ({
   },
 });
 
+test.each([
+  ['1', '2'],
+  ['2', '1'],
+])('server %s writes with a key that server %s lacks, and the report names both', async (writer, reader) => {
+  const { start, store, clock } = setUp();
+  const options = encrypting('a', 'b');
+  await start(writer, options);
+  await start(reader, encrypting('a'));
+  Object.assign(options.encryption, encrypting('b', 'a').encryption);
+  await clock.advance(5000);
+  expect(await findUnreadableWrites(store)).toEqual({
+    message: expect.stringContaining(`192.0.2.${reader}:6443 cannot read what https://192.0.2.${writer}:6443 writes`),
+    remedy: expect.stringMatching(/\. Keep every key until all objects are rewritten\.$/),
+  });
+});
+
 test('encryption keys must fit those of running servers both ways, and read what the last server wrote', async () => {
   const { start, store, clock } = setUp();
   await (await start('1')).stop();

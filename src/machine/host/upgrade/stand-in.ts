@@ -1,10 +1,8 @@
 // While a node has no agent, the command that upgrades or stops it serves its cluster DNS and renews its Lease.
 
 import { resolve } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { addons } from '../../../addons/catalog.ts';
 import { type AddonPart, nodeParts, openContext } from '../../../addons/manager/exports.ts';
-import { UNRECORDED_BUILD } from '../../../kube/api/contracts/version-skew.ts';
 import { leases } from '../../../kube/api/coordination/v1.gen.ts';
 import type { Client } from '../../../kube/client/client.ts';
 import { InformerFactory } from '../../../kube/client/informer.ts';
@@ -35,13 +33,12 @@ import { SettingValues } from '../../settings/values.ts';
 import type { Installation } from '../../supervisor/installation.ts';
 import type { Launch } from '../../supervisor/launch-record.ts';
 import { connectToCluster } from './cluster-builds.ts';
+import { drainDns } from './drain-dns.ts';
 import type { SkiffProcess } from './processes.ts';
 
 const SYNC_TIMEOUT_MS = 30_000;
 const RUNTIME_TIMEOUT_MS = 5000;
 const LEASE_POLL_MS = 2000;
-/** How long the DNS server waits for one upstream. */
-const UPSTREAM_TIMEOUT_MS = 2000;
 
 type Agent = Pick<SkiffProcess, 'paths' | 'nodeName' | 'pid' | 'build'> & { readonly launch: Launch };
 
@@ -103,13 +100,12 @@ async function serveDns(cluster: Installation, agent: Agent, sockets: SocketPair
   const host = { clientFor: (user: string) => connectToCluster(cluster, user), informers, clock, log };
   const context = openContext(host, dnsPart(agent, address), manager);
   manager.add('server', await dnsPart(agent, address, await podNetworksOf(agent)).start(context));
-  if (agent.build !== UNRECORDED_BUILD) return;
-  // Skiff 0.1.0 drops its forwarded queries when it stops, so it must get none before that. The informers have synced,
-  // and the second server therefore answers at once.
-  const udp = manager.add('second socket', supersedeSocket(sockets.udp));
-  manager.add('second offer', offerSockets(runDir, { ...sockets, udp }));
-  manager.add('second server', await dnsPart(agent, address).start(context));
-  await sleep(UPSTREAM_TIMEOUT_MS);
+  await drainDns(agent.build, clock, async () => {
+    const udp = manager.add('second socket', supersedeSocket(sockets.udp));
+    manager.add('second offer', offerSockets(runDir, { ...sockets, udp }));
+    // The informers have synced, so the second server answers at once.
+    manager.add('second server', await dnsPart(agent, address).start(context));
+  });
 }
 
 async function relayToHostResolvers({ pid, paths: { runDir }, launch }: Agent, manager: ComponentManager) {

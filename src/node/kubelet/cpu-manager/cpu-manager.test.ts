@@ -81,6 +81,7 @@ describe('the manager', () => {
     const clock = new FakeClock();
     const pods = new Map<string, Pod>();
     const cpusets: Record<string, string> = {};
+    const corrupted: string[] = [];
     let manager: CpuManager | undefined;
     async function restart(fields: object = {}) {
       manager?.stop();
@@ -91,6 +92,7 @@ describe('the manager', () => {
         log: silent,
         recorder: { event() {} },
         checkpoint: cpuCheckpoint(file),
+        reportCorruption: (name) => void corrupted.push(name),
         isActive: (uid) => pods.has(uid),
         runningContainers: () => [...pods.keys()].map((uid) => ({ podUid: uid, name: 'c', id: uid })),
         currentCpus: async ({ metadata }) => new Map([['c', parseCpuSet(cpusets[metadata.uid] ?? '')]]),
@@ -110,7 +112,7 @@ describe('the manager', () => {
       await clock.advance(1000);
       return undefined;
     }
-    return { file, clock, pods, cpusets, restart, run };
+    return { file, clock, pods, cpusets, corrupted, restart, run };
   }
 
   async function busyNode() {
@@ -136,12 +138,13 @@ describe('the manager', () => {
     ['empty', () => ''],
     ['truncated', (text) => text.slice(0, 70)],
     ['altered', (text) => text.replace('"1,9"', '"4,9"')],
-  ])('keeps all assignments across a restart when the checkpoint is %s', async (_, damage) => {
-    const { cpusets, file, restart } = await busyNode();
+  ])('keeps all assignments across a restart when the checkpoint is %s', async (state, damage) => {
+    const { cpusets, corrupted, file, restart } = await busyNode();
     writeFileSync(file, damage(readFileSync(file, 'utf8')));
     await restart();
     expect(cpusets).toEqual(assigned);
     expect(cpuCheckpoint(file).load().value?.size).toBe(2);
+    expect(corrupted).toEqual(state === 'intact' ? [] : ['cpu_manager_state']);
   });
 
   test('follows a change of the reserved CPUs, the options and the policy without a drain', async () => {

@@ -34,13 +34,22 @@ test.each([
 });
 
 test.each([
-  [{ ipFamilyPolicy: 'RequireDualStack' }, 'this cluster is not configured for dual-stack services'],
+  [
+    { ipFamilyPolicy: 'RequireDualStack' },
+    'spec.ipFamilyPolicy: Invalid value: "RequireDualStack": this cluster is not configured for dual-stack services',
+  ],
   [{ ipFamilies: ['IPv6'] }, 'spec.ipFamilies[0]: Invalid value: "IPv6": not configured on this cluster'],
-  [{ clusterIP: 'fd00::1', clusterIPs: ['fd00::1'] }, 'IPv6 is not configured on this cluster'],
-  [{ ipFamilies: dual }, "must be 'RequireDualStack' or 'PreferDualStack' when multiple IP families are specified"],
+  [
+    { clusterIP: 'fd00::1', clusterIPs: ['fd00::1'] },
+    'spec.clusterIPs[0]: Invalid value: ["fd00::1"]: IPv6 is not configured on this cluster',
+  ],
+  [
+    { ipFamilies: dual },
+    `spec.ipFamilyPolicy: Invalid value: "SingleStack": must be 'RequireDualStack' or 'PreferDualStack' when multiple IP families are specified`,
+  ],
   [
     { clusterIP: 'fd00::1', clusterIPs: ['fd00::1'], ipFamilies: ['IPv4'] },
-    'expected an IPv4 value as indicated by `ipFamilies[0]`',
+    'spec.clusterIPs[0]: Invalid value: "fd00::1": expected an IPv4 value as indicated by `ipFamilies[0]`',
   ],
 ])('an IPv4 cluster rejects %j', (spec, message) => {
   expect(() => settled(spec, ['IPv4'])).toThrow(message);
