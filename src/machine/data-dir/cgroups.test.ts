@@ -39,6 +39,13 @@ it('gives two clusters with one instance name a cgroup each, and removes only it
   expect(listTree(mount)).toEqual(['pids']);
 });
 
+it('removes the cgroups of a QoS class, its pods and their containers', () => {
+  const mount = cgroupTree();
+  const { paths, pod } = startNode(mount);
+  mkdirSync(join(pod, '../burstable/pod2/container'), { recursive: true });
+  expect([removeCgroups(paths, mount), listTree(mount)]).toEqual([[], ['pids']]);
+});
+
 it.skipIf(unmet(whyNoNamespaces()))("leaves a container's pods alone, and avoids their cgroup", async () => {
   const mount = cgroupTree();
   const { paths, pod } = startNode(mount);

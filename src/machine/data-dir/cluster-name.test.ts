@@ -2,6 +2,7 @@ import { existsSync, mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync }
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
+import { ConfigurationError } from '../../lib/errors/configuration-error.ts';
 import { claimName, namedDataDirs, releaseName, selectDataDir } from './cluster-name.ts';
 import { claimDataDir } from './ownership.ts';
 import { clusterPaths } from './paths.ts';
@@ -24,6 +25,7 @@ it('maps names to directories beside the default one', () => {
 
 it.each(['', '../etc', 'B', 'a_b', '-a', 'a'.repeat(33)])('refuses the name %j', (name) => {
   expect(() => selectDataDir(name, undefined, base)).toThrow(/Invalid cluster name/);
+  expect(() => selectDataDir(name, undefined, base)).toThrow(ConfigurationError);
 });
 
 it('finds a cluster in another directory by its name until the name is released', () => {

@@ -121,17 +121,15 @@ test('a check that needs two actions need not hold between them', async () => {
 test('a request that the API server refuses each time fails a test without checks', async () => {
   const define = idle({
     sequences: [['create']],
-    controller({ client, clock, informers }) {
-      const create = (name: string) =>
-        void client
-          .resource(secrets)
-          .create('default', { metadata: { name } })
-          .catch(() => clock.after(100, () => create(name)));
-      const onAdd = () => ['valid', 'A'].forEach(create);
+    controller({ client, informers }) {
+      const onAdd = async () => {
+        for (const name of ['valid', ...'A'.repeat(8)])
+          await client.resource(secrets).create('default', { metadata: { name } }).catch(String);
+      };
       informers.informer(configmaps, { fieldSelector: 'metadata.name=a' }).addHandler({ onAdd });
     },
   });
-  expect(await check(define, { ...quick, faults: [] })).toMatch(
+  expect(await check(define, { ...quick, faults: ['server-error'], searchRuns: 1 })).toMatch(
     /"create secrets default\/A" is refused each time: Secret "A" is invalid/,
   );
 });

@@ -206,3 +206,16 @@ test('Retry-After grows while many requests are rejected', () => {
   for (let at = 200; at < 230; at += 10) second(at, 1);
   expect(dropped.retryAfter).toBe(1);
 });
+
+test.each([
+  [4000, 1000],
+  [20_000, 5000],
+])('a queued request with a timeout of %i ms is rejected after %i ms', async (timeoutMs, waitMs) => {
+  let ticket = enter('GET', '/api/v1/pods', account);
+  while (ticket.state === 'executing') ticket = enter('GET', '/api/v1/pods', account);
+  void fairness.wait(ticket, Object({ onClose() {} }), timeoutMs);
+  await clock.advance(waitMs - 1);
+  expect(ticket.state).not.toBe('rejected');
+  await clock.advance(1);
+  expect(ticket.state).toBe('rejected');
+});

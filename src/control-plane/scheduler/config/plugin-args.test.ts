@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { type FieldError, Path } from '../../../kube/schema/errors/field-error.ts';
-import { nodeAffinityArgs } from './plugin-args.ts';
+import { nodeAffinityArgs, volumeBindingArgs } from './plugin-args.ts';
 
 function read(addedAffinity?: object) {
   const found: FieldError[] = [];
@@ -27,4 +27,17 @@ test.each([
     preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 1, preference: term }],
   });
   expect(found.map(({ field }) => field)).toEqual(Array(count).fill('args.addedAffinity'));
+});
+
+const shape = [{ utilization: 10, score: 1 }];
+
+test.each([
+  [{}, { bindTimeoutSeconds: 600 }, []],
+  [{ bindTimeoutSeconds: 5 }, { bindTimeoutSeconds: 5 }, []],
+  [{ bindTimeoutSeconds: 0, shape }, { bindTimeoutSeconds: 0, shape }, []],
+  [{ bindTimeoutSeconds: -1 }, { bindTimeoutSeconds: -1 }, ['args.bindTimeoutSeconds']],
+])('the VolumeBinding arguments %j are read as %j, with errors in %j', (given, expected, fields) => {
+  const found: FieldError[] = [];
+  expect(volumeBindingArgs(given, Path.of('args'), found)).toEqual(expected);
+  expect(found.map(({ field }) => field)).toEqual(fields);
 });

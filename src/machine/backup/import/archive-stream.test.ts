@@ -43,7 +43,7 @@ function archive(change: (bytes: Buffer, index: number) => Buffer | undefined, n
 test.runIf(process.platform === 'linux').each([
   ['ends early with success', (bytes: Buffer, index: number) => (index < 1 ? bytes : undefined), 'data', 'ended early'],
   ['loses a piece', (bytes: Buffer, index: number) => bytes.subarray(index === 0 ? 512 : 0), 'data', 'damaged'],
-  ['comes from a tar that failed', (bytes: Buffer) => bytes, 'absent', 'tar failed in the source'],
+  ['comes from a tar that failed', (bytes: Buffer) => bytes, 'absent', /tar failed in the source \(.*absent/s],
 ])('refuses a stream that %s', async (_, change, name, message) => {
   await expect(archive(change, name)).rejects.toThrow(message);
 });

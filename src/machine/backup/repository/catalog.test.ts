@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
 import { catalogsIn, chooseBackups, EXPIRED_TAG, tagsOf } from './catalog.ts';
 import { unusedOfVolume, unusedSnapshots } from './prune.ts';
 
@@ -55,6 +56,7 @@ test("chooses the cluster's own backups, and never guesses between others", () =
   expect(() => ids()).toThrow('several clusters');
   expect(() => ids('4444')).toThrow('no backup with the ID');
   expect(() => ids('1')).toThrow('too short');
+  for (const id of [undefined, '4444', '1']) expect(() => ids(id)).toThrow(ConfigurationError);
 });
 
 test("a cluster prefers its own backups to a restored copy's newer ones", () => {

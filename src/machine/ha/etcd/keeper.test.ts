@@ -51,6 +51,24 @@ test.each([
   expect(await told(runTwice(paths))).toBe(done);
 });
 
+test('a failure to follow a CA rotation is logged once, and the keeper goes on', async () => {
+  const { paths } = await fakeEtcd('a');
+  const warn = vi.fn();
+  const keeper = await EtcdKeeper.start(paths, FLAGS, warningsTo(warn));
+  const asked: string[] = [];
+  replace(EtcdAdmin.prototype, 'get', async (_: string, key: string) => {
+    if (!key.includes('rotation')) return undefined;
+    asked.push(key);
+    throw new Error('unavailable');
+  });
+  using _ = vi
+    .spyOn(realClock, 'sleep')
+    .mockResolvedValueOnce()
+    .mockImplementation(async () => keeper.stop());
+  await keeper.run();
+  expect([asked.length, warn.mock.calls.length]).toEqual([2, 1]);
+});
+
 test('a member stays down with flags for another etcd, without its data, and after a restore elsewhere', async () => {
   const { paths, etcd, told, loseData } = await fakeEtcd('a- b* c');
   expect(await told(runTwice(paths, { ...FLAGS, etcdPrefix: '/x' }))).toContain('remove the --etcd-* flags');

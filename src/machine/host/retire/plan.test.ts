@@ -85,6 +85,16 @@ test.each([
   expect(confiningNode(volume, [node('pi')])).toBe(expected);
 });
 
+test.each([
+  ['kubernetes.io/hostname', 'NotIn', undefined],
+  ['topology.kubernetes.io/zone', 'In', undefined],
+  ['metadata.name', 'In', 'pi'],
+])('a volume that needs %s %s (pi) is confined to %s', (key, operator, expected) => {
+  const nodeSelectorTerms = [{ matchExpressions: [{ key, operator, values: ['pi'] }] }];
+  const volume = Object({ spec: { local: { path: '/v' }, nodeAffinity: { required: { nodeSelectorTerms } } } });
+  expect(confiningNode(volume, [node('pi')])).toBe(expected);
+});
+
 test('the advice prefers a node that takes pods, and a pod that is ending needs no flag', () => {
   const withSpec = (name: string, spec: Node['spec']) => ({ ...node(name), spec });
   const others = [
