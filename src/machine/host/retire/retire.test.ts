@@ -142,7 +142,10 @@ test('an agent keeps its access until its losses are accepted and its pods are g
   expect([await retire('b'), retirements.all]).toEqual([expect.stringMatching(/^b is retired/), records]);
   expect(await readmit('x')).toBe('Error: "x" is not retired. The retired nodes are: b.');
   const refusal = vi.spyOn(retirements, 'delete').mockRejectedValueOnce(new Error('the store is down'));
-  expect([await readmit('b'), retirements.all]).toEqual([expect.stringMatching(/^Error: /), records]);
+  expect([await readmit('b'), retirements.all]).toEqual([
+    expect.stringMatching(/^Error: Internal error occurred/),
+    records,
+  ]);
   refusal.mockRestore();
   expect([await readmit('b'), retirements.all]).toEqual([expect.stringContaining('are valid again'), []]);
 });
