@@ -124,8 +124,9 @@ describe.skipIf(process.getuid?.() !== 0 || whyNoProgram('buildah', 'docker-regi
 
     test('diagnostics find no problem in the healthy cluster', async () => {
       const summary = await skiff('diagnostics', join(cluster.home, 'healthy.tar.gz'));
-      expect(summary).toContain('No problems found');
-      expect(summary).not.toContain('Last errors in logs');
+      // Beside another suite, the machine really is slow.
+      expect(summary).toMatch(/No problems found|Checks with warnings\n- load: .*\n\n/);
+      expect(summary).not.toMatch(/Failed checks|Objects with problems|Last errors in logs|Not collected/);
     });
   },
 );
