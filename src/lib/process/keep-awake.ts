@@ -11,8 +11,10 @@ function resumeStopped(): void {
 export function keepAwake(child: ChildProcess): void {
   if (child.pid === undefined) return;
   // The kernel sends SIGCHLD for a stop too, so nothing polls.
-  if (children.size === 0) process.on('SIGCHLD', resumeStopped);
+  if (!process.listeners('SIGCHLD').includes(resumeStopped)) process.on('SIGCHLD', resumeStopped);
   children.add(child);
+  // It may have stopped before there was a listener.
+  resumeStopped();
   child.once('exit', () => {
     children.delete(child);
     if (children.size === 0) process.off('SIGCHLD', resumeStopped);
