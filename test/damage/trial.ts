@@ -10,7 +10,7 @@ import { BACKUP_FILE, type Fault } from './faults.ts';
 const HEAL_MS = 120_000;
 const PAUSE_MS = 10_000;
 /** `status` says this of damage that Skiff does not mend unasked, so waiting will not help. */
-const LASTING_DAMAGE = /is damaged/;
+const isLasting = (advice: string): boolean => advice.includes('is damaged') && commandsIn(advice).length > 0;
 
 export interface Outcome {
   /** Those in capitals fail the sweep. */
@@ -50,7 +50,7 @@ export class Trial {
 
   /** Like `recovers`, but gives up once `status` names lasting damage. */
   heals(withinMs: number): Promise<boolean> {
-    return this.recovers(withinMs, (advice) => LASTING_DAMAGE.test(advice));
+    return this.recovers(withinMs, isLasting);
   }
 
   async judge(fault: Fault): Promise<Outcome> {

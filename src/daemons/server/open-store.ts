@@ -17,7 +17,7 @@ import {
 } from '../../machine/backup/exports.ts';
 import type { ClusterPaths } from '../../machine/data-dir/paths.ts';
 import { type EtcdFlags, openEtcd, usesEtcd } from '../../machine/state-checks/open-etcd.ts';
-import { checkDriver, checkStore, explainDamage } from '../../machine/state-checks/state-check.ts';
+import { checkDriver, checkStore, damagedStoreRemedy, explainDamage } from '../../machine/state-checks/state-check.ts';
 import { writeStoreRecord } from '../../machine/state-checks/store-record.ts';
 
 export interface StoreFlags extends EtcdFlags, BackupFlags, RepositoryFlags {}
@@ -77,7 +77,9 @@ async function embeddedDriver(flags: BackupFlags, paths: ClusterPaths, { clock, 
     const backup = await backUpBeforeMigration(paths, flags, snapshot, clock.now());
     log.info({ backup }, 'migrating the store to a new format');
   };
-  const store = await LmdbStore.open({ path: paths.database, clock, log, beforeMigration }).catch(explainDamage(paths));
+  const store = await LmdbStore.open({ path: paths.database, clock, log, beforeMigration }).catch(
+    explainDamage(paths, damagedStoreRemedy),
+  );
   const bytes = () => statSync(dataFile(paths.database), { throwIfNoEntry: false })?.size ?? 0;
   return { store, shared: false, bytes, snapshot: async () => store.snapshot() };
 }

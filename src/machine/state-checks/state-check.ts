@@ -4,6 +4,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { StoreDamagedError } from '../../control-plane/store/lmdb/checksum.ts';
 import { dataFile } from '../../control-plane/store/lmdb/environment.ts';
+import { verifyFile } from '../../control-plane/store/lmdb/verify.ts';
 import type { Store } from '../../control-plane/store/store.ts';
 import { ConfigurationError } from '../../lib/errors/configuration-error.ts';
 import { shareKey } from '../../lib/x509/bundle.ts';
@@ -20,13 +21,22 @@ import { etcdLocationFlags, isInitialized, readStoreRecord } from './store-recor
 export const storeRemedy = (paths: ClusterPaths, afterwards = ''): string =>
   `Restore a backup with "${commandFor(paths, 'restore FILE --no-volumes')}", or from the cluster's backup repository with "${commandFor(paths, 'restore --all --no-volumes')}". That loses the changes of objects since, and keeps the volumes' data.${afterwards} Without a backup, the cluster can only be reset. ${CLUSTER_RESET_COST}`;
 
+/** For a store that failed the check of a start. A backup reads only current values, so it may still succeed. */
+export function damagedStoreRemedy(paths: ClusterPaths, afterwards = ''): string {
+  try {
+    verifyFile(dataFile(paths.database), 'structure');
+  } catch {
+    return storeRemedy(paths, afterwards);
+  }
+  const backup = commandFor(paths, 'backup create --no-volumes NEW_FILE');
+  return `First try "${backup}": it succeeds if only old values are damaged, and restoring that file loses no object. ${storeRemedy(paths, afterwards)}`;
+}
+
 /** For `.catch()`: makes store damage a permanent error that names the way out. */
 export const explainDamage =
-  (paths: ClusterPaths) =>
+  (paths: ClusterPaths, remedy = storeRemedy) =>
   (error: unknown): never => {
-    throw error instanceof StoreDamagedError
-      ? new ConfigurationError(`${error.message}. ${storeRemedy(paths)}`)
-      : error;
+    throw error instanceof StoreDamagedError ? new ConfigurationError(`${error.message}. ${remedy(paths)}`) : error;
   };
 
 /** Runs before the store is opened, because opening creates a missing one. */

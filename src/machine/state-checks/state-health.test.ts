@@ -1,5 +1,5 @@
 import { execSync, spawn } from 'node:child_process';
-import { closeSync, copyFileSync, openSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { closeSync, copyFileSync, openSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { TestDataDir } from '../../../test/support/backup-fixture.ts';
 import { checkState, checkStoreFile } from './state-health.ts';
@@ -75,6 +75,20 @@ describe.runIf(process.platform === 'linux')('under a running server', () => {
     });
   });
 
+  test('an overwritten lock file is reported once the server has it open', async () => {
+    const dir = await TestDataDir.create();
+    const file = dir.path('db/lock.mdb');
+    const pid = holderOf(file);
+    writeFileSync(file, 'x'.repeat(8192));
+    expect(checkState(dir.paths, pid)).toMatchObject({
+      message: expect.stringContaining(`the lock file ${file} is damaged`),
+      remedy: expect.stringMatching(`: kill -KILL ${pid}$`),
+    });
+    expect(checkState(dir.paths, holderOf(dir.path('pki/ca.crt'))).healthy).toBe(true);
+    await dir.values();
+    expect(checkState(dir.paths, pid).healthy).toBe(true);
+  });
+
   test('a lost CA key is reported', async () => {
     const dir = await TestDataDir.create();
     rmSync(dir.path('pki/ca.key'));
@@ -83,4 +97,16 @@ describe.runIf(process.platform === 'linux')('under a running server', () => {
       message: expect.stringContaining(`${dir.path('pki/ca.key')} is missing`),
     });
   });
+});
+
+test('with only an old value damaged, the advice is a new backup, and that loses nothing', async () => {
+  const dir = await TestDataDir.create({ '/registry/a': 'the earlier value' });
+  await dir.put({ '/registry/a': 'new' });
+  const file = dir.path('db/data.mdb');
+  writeFileSync(file, readFileSync(file, 'latin1').replaceAll('the earlier value', 'the damaged value'), 'latin1');
+  const advice = /First try "\S+ backup create --no-volumes NEW_FILE/;
+  expect(checkStoreFile(dir.paths, false)).toMatchObject([{ remedy: expect.stringMatching(advice) }]);
+  await expect(dir.values()).rejects.toThrow(advice);
+  await dir.restore(await dir.backup());
+  expect(await dir.values()).toMatchObject({ '/registry/a': 'new' });
 });

@@ -36,6 +36,7 @@ test.each([
   ['etcd, disk', [fails('etcd'), disk({ bavail: 1 })]],
   ['disk, agent', [stopped('agent'), disk({ bavail: 0 })]],
   ['state, server', [suspended('server'), fails('control plane'), fails('state')]],
+  ['state', [fails('control plane'), fails('writes'), fails('state', 'the lock file /d/db/lock.mdb is damaged')]],
   ['agent, node b', [fails('node a'), fails('node b'), fails('dns'), suspended('agent')]],
   ['runtime', [fails('sandbox'), fails('runtime', 'no answer from x'), fails('node a', 'not ready')]],
   ['sandbox, runtime', [fails('sandbox'), fails('runtime', 'containerd keeps its previous configuration')]],

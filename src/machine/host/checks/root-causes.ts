@@ -8,6 +8,7 @@ import type { CheckResult, FailedCheck } from '../../../lib/check-result.ts';
  */
 const EFFECTS: readonly (readonly [cause: RegExp, consequences?: RegExp])[] = [
   [/^state: the store file .* is damaged/, /^(cluster|control plane|writes):|^server: (not running|restarting)/],
+  [/^state: the lock file .* is damaged/, /^(control plane|writes):|^own node:/],
   // Its remedy comes too late after a restart, which other remedies ask for.
   [/^state:/],
   [
