@@ -55,16 +55,17 @@ export class Quotas {
     return Math.max(0, this.#used(node, slot, running) - this.#owned(node, slot));
   }
 
-  /** Whether the workloads break a limit that applies to a queue. */
-  isExceeded(queue: QueueConfig, slot: Slot, running: readonly Work[]): boolean {
+  /** The queue and those of its cohorts whose limit the workloads break. */
+  exceeded(queue: QueueConfig, slot: Slot, running: readonly Work[]): NodeConfig[] {
     const path = this.path(queue.name);
     // Usage within what a node does not lend is of no concern to those above it.
     const last = path.findIndex((node) => this.#used(node, slot, running) <= this.#kept(node, slot));
     const concerned = last < 0 ? path : path.slice(0, last + 1);
-    return (
-      concerned.some((node) => this.borrowed(node, slot, running) > this.#borrowingLimit(node, slot)) ||
-      // Kueue's pages assume this. It adds something only after an edit.
-      path.some((node) => this.#overdrawn(node, slot, running) > this.#borrowingLimit(node, slot))
+    return path.filter(
+      (node) =>
+        (concerned.includes(node) && this.borrowed(node, slot, running) > this.#borrowingLimit(node, slot)) ||
+        // Kueue's pages assume this. It adds something only after an edit.
+        this.#overdrawn(node, slot, running) > this.#borrowingLimit(node, slot),
     );
   }
 
@@ -132,15 +133,20 @@ export class Rules {
   readonly #work: Work;
   readonly #own: QueueConfig;
   readonly #reclaimsEachResource: boolean;
+  readonly #needsSharedShortage: boolean;
 
-  /** `reclaimsEachResource` adds the rule of Skiff's manual that lent quota is reclaimed while other quota is borrowed. */
-  constructor(quotas: Quotas, work: Work, { reclaimsEachResource = false } = {}) {
+  /**
+   * Each option adds a rule of Skiff's manual. `reclaimsEachResource`: lent quota is reclaimed while other quota is borrowed.
+   * `needsSharedShortage`: a borrower is evicted only for what is short in a cohort that it shares with the preemptor.
+   */
+  constructor(quotas: Quotas, work: Work, { reclaimsEachResource = false, needsSharedShortage = false } = {}) {
     const own = quotas.queues.find(({ name }) => name === work.queue);
     if (!own) throw new Error(`no queue ${work.queue}`);
     this.#quotas = quotas;
     this.#work = work;
     this.#own = own;
     this.#reclaimsEachResource = reclaimsEachResource;
+    this.#needsSharedShortage = needsSharedShortage;
   }
 
   /** For each resource group that it needs, its usage in each flavor that it may have. */
@@ -231,7 +237,11 @@ export class Rules {
       const theirs = branch.at(-1);
       const ours = ownPath.find(({ parent }) => parent === theirs?.parent);
       const borrows = (slot: Slot) => branch.every((node) => quotas.borrowed(node, slot, running) > 0);
-      const freed = lacking.filter((slot) => amountIn(victim, slot) && borrows(slot));
+      const isShared = (slot: Slot) =>
+        quotas.exceeded(this.#own, slot, withIt).some((node) => quotas.path(victim.queue).includes(node));
+      const freed = lacking.filter(
+        (slot) => amountIn(victim, slot) && borrows(slot) && (!this.#needsSharedShortage || isShared(slot)),
+      );
       if (!theirs || !ours || freed.length === 0) return false;
       if (this.#reclaimsEachResource && freed.some((slot) => quotas.borrowed(ours, slot, withIt) === 0)) return true;
       const rest = running.filter((one) => one !== victim);
@@ -254,6 +264,6 @@ export class Rules {
 
   #lacking(usage: readonly Usage[], running: readonly Work[]): Slot[] {
     const after = [...running, { ...this.#work, usage }];
-    return usage.filter((slot) => this.#quotas.isExceeded(this.#own, slot, after));
+    return usage.filter((slot) => this.#quotas.exceeded(this.#own, slot, after).length > 0);
   }
 }

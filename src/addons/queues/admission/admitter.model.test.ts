@@ -60,6 +60,7 @@ class Comparison extends Simulation {
       const own = this.admitter.queueOf(work.key);
       if (own?.config.strict && all.some((other) => other.queue === work.queue && isAhead(other, work))) continue;
       if (!new Rules(this.quotas, work).canStart(running)) continue;
+      if (!new Rules(this.quotas, work, { needsSharedShortage: true }).canStart(running)) continue;
       if (own?.shapeOf(work.key)?.spares) this.cycles++;
       else this.faults.push(`${work.key} could start`);
     }
@@ -159,7 +160,7 @@ function compareAll(world: (dice: Dice) => World, seeds: readonly number[]) {
 test("what can start by Kueue's rules does start, and nothing else, over submissions, failures and edits", {
   timeout: TIMEOUT_MS,
 }, () => {
-  const seedsWith = compareAll(flatWorld, [...testSeeds(SEEDS, 1), 149, 219, 671864]);
+  const seedsWith = compareAll(flatWorld, [...testSeeds(SEEDS, 1), 149, 219, 671864, 61890928]);
   expect(seedsWith('preemptions')).toBeGreaterThan(SEEDS / 2);
   // The rules themselves can go round in a circle, but that must not become an excuse.
   expect(seedsWith('cycles')).toBeLessThan(SEEDS / 20);
