@@ -57,7 +57,8 @@ async function fileFaults(host: Host): Promise<Fault[]> {
         script:
           (kind.endsWith('data.mdb') ? `rm -f ${BACKUP_FILE}; skiff backup create --no-volumes ${BACKUP_FILE}\n` : '') +
           each(
-            `[ -e "$f" ] || [ -L "$f" ] || continue; mkdir -p "saved\${f%/*}"; cp -aT --remove-destination "$f" "saved$f"; ${damage}`,
+            // The files of a pod that has just ended can go at any moment.
+            `mkdir -p "saved\${f%/*}"; cp -aT --remove-destination "$f" "saved$f" || { [ -e "$f" ] && exit 1; continue; }; ${damage}`,
           ),
         ...(!isDatabase && { undo }),
         clues: files,
