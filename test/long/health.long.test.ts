@@ -64,6 +64,25 @@ describe.skipIf(unmet(whyNoContainers(), whyNoKubectl(), whyNoProgram('haproxy')
     );
   });
 
+  test.each([
+    ['ct state new', /^✗ node two +between nodes: the pod network of one cannot open connections/],
+    ['meta length > 1300', /^✗ node two +between nodes: large packets from one do not reach/],
+  ])('fail if a joined node forwards to its pods all but "%s"', async (match, said) => {
+    const { agent } = cluster;
+    const rule = `iifname != "veth*" oifname "veth*" ${match} drop`;
+    await agent.sh(`nft 'table inet closed { chain in { type filter hook forward priority 0; ${rule}; }; }'`);
+    expect(await status().finally(() => agent.sh('nft delete table inet closed'))).toMatch(said);
+    expect(await status()).not.toContain('✗');
+  });
+
+  test("pass again after forwarding was turned off on a node's uplink", async () => {
+    const { agent } = cluster;
+    const setting = `/proc/sys/net/ipv4/conf/$(ip route show default | cut -d' ' -f5)/forwarding`;
+    await agent.sh(`echo 0 >${setting}`);
+    await eventually(() => agent.sh(`grep -x 1 ${setting}`));
+    expect(await status()).not.toContain('✗');
+  });
+
   test("fail if only the machine's own resolver answers", async () => {
     const { server } = cluster;
     const upstream = server.spawn('exec node $REPO/test/node-stress/outside-names.ts 127.0.0.53 10.96.0.10 >/dev/null');

@@ -167,6 +167,8 @@ export const lastAddress = (cidr: string, before = 0): string =>
   );
 /** A node's address in its pod CIDR. */
 export const gatewayOf = (podCIDR: string): string => addressInRange(podCIDR, 1);
+/** Of the test pod of `skiff status`. */
+export const testPodOf = (podCIDR: string): string => addressInRange(podCIDR, 0);
 
 export const hasAddress = (link: Link | undefined, wanted: string): boolean =>
   link?.addresses.some(({ address }) => address === wanted) ?? false;

@@ -111,6 +111,12 @@ export async function writeCniConfig(confDir: string, options: CniOptions, now =
   await rm(savedFile, { force: true });
 }
 
+/** The MTU that a new pod gets, unless that is the kernel's default. */
+export function podMtuIn(confDir: string): number | undefined {
+  const plugin = listFile.read(join(confDir, FILE))?.plugins.find(isOwnPlugin);
+  return isJsonObject(plugin) && typeof plugin.mtu === 'number' ? plugin.mtu : undefined;
+}
+
 export const hasCniConfig = (confDir: string): boolean => existsSync(join(confDir, FILE));
 
 /** Removes the list; containerd's network is then not ready. Chained plugins return with the next `writeCniConfig`. */

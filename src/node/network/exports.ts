@@ -9,6 +9,7 @@ export {
   findForeignCniConfig,
   hasCniConfig,
   hasOnlyOwnPlugin,
+  podMtuIn,
   removeCniConfig,
   standardCniDirs,
 } from './cni.ts';
@@ -23,6 +24,7 @@ export { areKernelNamesLocked, lockKernelNames, requireKernelNamesFree } from '.
 export { outsideLookupError } from './outside-lookup.ts';
 export { PathProber } from './path-probe/path-prober.ts';
 export { probeSockets } from './path-probe/sockets.ts';
+export { INBOUND_BLOCKED, LARGE_PACKETS_LOST } from './path-probe/status-exchange.ts';
 export { isInCluster } from './peers.ts';
 export { watchHostPorts } from './pod-host-ports.ts';
 export { PodNetwork, type PodRouting } from './pod-network.ts';

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { makeLink } from '../../../test/support/pod-network.ts';
-import { enableForwarding, FORWARDING, releaseForwarding, requireIPv6 } from './forwarding.ts';
+import { enableForwarding, FORWARDING, forwardFromUplinks, releaseForwarding, requireIPv6 } from './forwarding.ts';
 import { Sysctls } from './sysctl.ts';
 
 const acceptRa = (link: string) => `net/ipv6/conf/${link}/accept_ra`;
@@ -39,6 +39,18 @@ test('leaves accept_ra unchanged on a host that already forwards IPv6', async ()
   const { sysctls, read } = await hostWith({ [FORWARDING.IPv6]: '1', [acceptRa('eth1')]: '1' });
   await enableForwarding(sysctls, host, ['IPv6']);
   expect(await read()).toEqual(['1', '1']);
+});
+
+test("only the link with the node's address gets its IPv4 forwarding back", async () => {
+  const { sysctls, read } = await hostWith({
+    'net/ipv4/conf/lan/forwarding': '0',
+    'net/ipv4/conf/wan/forwarding': '0',
+  });
+  const lan = { ...makeLink('lan'), addresses: [{ address: '192.168.1.2', prefix: 24 }] };
+  await forwardFromUplinks(sysctls, { links: [lan, makeLink('wan')], routes: [] }, ['192.168.1.2']);
+  expect(await read()).toEqual(['1', '0']);
+  await releaseForwarding(sysctls, host, 'skiff0', expect.unreachable);
+  expect(await read()).toEqual(['0', '0']);
 });
 
 test('disabled IPv6 is reported with its remedy', async () => {

@@ -1,7 +1,7 @@
 import { ConfigurationError } from '../../lib/errors/configuration-error.ts';
 import { ignoreErrno } from '../../lib/errors/errno.ts';
 import type { IPFamily } from '../../lib/net/ip.ts';
-import { type HostState, isPodLinkName, type Link, otherClusterLinks } from '../dataplane/host-state.ts';
+import { type HostState, hasAddress, isPodLinkName, type Link, otherClusterLinks } from '../dataplane/host-state.ts';
 import type { Sysctls } from './sysctl.ts';
 
 export const FORWARDING: Readonly<Record<IPFamily, string>> = {
@@ -27,6 +27,16 @@ export async function enableForwarding(
 ): Promise<void> {
   if (families.includes('IPv6')) await keepRouterAdvertisements(sysctls, host);
   for (const family of families) await sysctls.set({ [FORWARDING[family]]: '1' });
+}
+
+/** IPv4 also has a switch for each link, which network managers reset. Other nodes' packets arrive on the link with a node's address. */
+export async function forwardFromUplinks(
+  sysctls: Sysctls,
+  { links }: HostState,
+  nodeIPs: readonly string[],
+): Promise<void> {
+  for (const { name } of links.filter((link) => nodeIPs.some((ip) => hasAddress(link, ip))))
+    await sysctls.set({ [`net/ipv4/conf/${name}/forwarding`]: '1' }).catch(ignoreErrno('ENOENT'));
 }
 
 /** With forwarding on, accept_ra=1 means "ignore", and the host would lose its IPv6 default route. */

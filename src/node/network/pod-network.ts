@@ -15,7 +15,7 @@ import { tunnelMtu, uplinkMtu, WIREGUARD_OVERHEAD } from '../dataplane/mtu.ts';
 import { type KernelNames, kernelNames, type VxlanIdentity } from '../dataplane/names.ts';
 import { runBatch } from './batch.ts';
 import { removeCniConfig, writeCniConfig } from './cni.ts';
-import { enableForwarding, requireIPv6 } from './forwarding.ts';
+import { enableForwarding, forwardFromUplinks, requireIPv6 } from './forwarding.ts';
 import { type PathPlan, PathTable } from './path-table.ts';
 import type { Peer } from './peers.ts';
 import { probePodLink } from './pod-link-probe.ts';
@@ -154,6 +154,11 @@ export class PodNetwork {
     await enableForwarding(this.sysctls, host, this.#families);
     await this.setPodLinkSysctl('forwarding', '1');
     const { nodeIPs, podRouting } = wanted;
+    if (wanted.peers?.length && this.#families.includes('IPv4')) {
+      await forwardFromUplinks(this.sysctls, host, nodeIPs);
+      for (const link of [this.#names.tunnel, this.#names.nodeBridge])
+        await this.#setLinkSysctl(link, 'forwarding', '1');
+    }
     const peers = externalPodNetwork || (wanted.peers && podRouting === 'wireguard') ? [] : wanted.peers;
     const plan =
       peers && this.peerPaths.plan(host, { clusterCIDRs, nodeIPs, alwaysEncapsulate: podRouting === 'vxlan' }, peers);

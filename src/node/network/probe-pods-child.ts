@@ -8,7 +8,9 @@ import { slowdown } from '../../lib/async/patience.ts';
 import { isError } from '../../lib/errors/is-error.ts';
 import { messageOf } from '../../lib/errors/message-of.ts';
 import { jsonParse } from '../../lib/json-parse.ts';
+import { PATH_PROBE_PORTS } from '../dataplane/names.ts';
 import { outsideLookupError } from './outside-lookup.ts';
+import { askAgent } from './path-probe/status-exchange.ts';
 
 export interface ProbeTargets {
   /** Absent: not probed. */
@@ -28,7 +30,7 @@ export type ProbeErrors = Readonly<Record<'pod' | 'service' | 'dns', string>> & 
   readonly outside?: string;
 };
 
-const PORT = 8080;
+const PORT = PATH_PROBE_PORTS.tcp;
 const TIMEOUT_MS = 1000;
 const ATTEMPTS = 3;
 const RETRY_MS = 300;
@@ -66,7 +68,9 @@ async function answer(request: ProbeRequest): Promise<void> {
     errorOf(open, { host: request.pod, port: PORT }),
     errorOf(open, request.service),
     errorOf(lookUp, request.dns),
-    ...(request.peers ?? []).map((peer) => errorOf(open, peer)),
+    ...(request.peers ?? []).map((peer) =>
+      errorOf((target) => askAgent(target, Math.round(TIMEOUT_MS * slowdown())), peer),
+    ),
   ]);
   process.stdout.write(`${JSON.stringify({ pod, service, dns, peers, outside } satisfies ProbeErrors)}\n`);
 }

@@ -6,10 +6,10 @@ import { createInterface } from 'node:readline';
 import { realClock } from '../../lib/async/clock.ts';
 import { slowdown } from '../../lib/async/patience.ts';
 import { jsonParse } from '../../lib/json-parse.ts';
-import { addressInRange, familyOf } from '../../lib/net/ip.ts';
+import { familyOf } from '../../lib/net/ip.ts';
 import { entryFile } from '../../lib/process/entry-file.ts';
 import { run, systemEnv } from '../../lib/process/run.ts';
-import { addressCommand, gatewayOf, hostRange, lastAddress } from '../dataplane/host-state.ts';
+import { addressCommand, gatewayOf, hostRange, lastAddress, testPodOf } from '../dataplane/host-state.ts';
 import type { ProbeErrors, ProbeRequest, ProbeTargets } from './probe-pods-child.ts';
 
 export type { ProbeErrors, ProbeTargets };
@@ -20,10 +20,10 @@ const timeLimitMs = () => Math.round(30_000 * slowdown());
  * Sends real packets from a network namespace that is wired like a pod. It and its peer use the first and the last
  * address of the node's range, which host-local never leases, so no image, runtime or free address is needed.
  */
-export async function probeFromPod(podCIDR: string, targets: ProbeTargets): Promise<ProbeErrors> {
+export async function probeFromPod(podCIDR: string, targets: ProbeTargets, mtu?: number): Promise<ProbeErrors> {
   const lock = await acquireLock(podCIDR);
-  const client = startProbePod(addressInRange(podCIDR, 0));
-  const server = startProbePod(lastAddress(podCIDR));
+  const client = startProbePod(testPodOf(podCIDR), mtu);
+  const server = startProbePod(lastAddress(podCIDR), mtu);
   try {
     for (const pod of [client, server]) await pod.attach(gatewayOf(podCIDR));
     return jsonParse(await client.ask(JSON.stringify({ ...targets, pod: server.address } satisfies ProbeRequest)));
@@ -33,7 +33,8 @@ export async function probeFromPod(podCIDR: string, targets: ProbeTargets): Prom
   }
 }
 
-function startProbePod(address: string) {
+function startProbePod(address: string, mtu: number | undefined) {
+  const size = mtu ? ` mtu ${mtu}` : '';
   const link = `veth${randomBytes(4).toString('hex')}`;
   const child = spawn('unshare', ['--net', process.execPath, entryFile('probe-pods-child', import.meta.url)], {
     env: systemEnv(),
@@ -59,7 +60,7 @@ function startProbePod(address: string) {
     async attach(gateway: string): Promise<void> {
       await readLine();
       const outside = [
-        `link add ${link} up type veth peer name eth0 netns ${child.pid}`,
+        `link add ${link} up${size} type veth peer name eth0${size} netns ${child.pid}`,
         addressCommand('replace', gateway, link),
         `route replace ${hostRange(address)} dev ${link} scope host`,
         // Neighbour solicitations for forwarded packets need a link-local address, and the automatic one takes a

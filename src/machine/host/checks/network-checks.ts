@@ -15,6 +15,7 @@ import {
   type NetworkPaths,
   type NetworkRecord,
   outsideLookupError,
+  podMtuIn,
   probeFromPod,
   readFirewall,
   readNetworkRecord,
@@ -105,20 +106,26 @@ async function checkTraffic(
   };
   const onHost = hasDns && withOutside ? outsideLookupError(FIRST_LOOKUP_MS) : '';
   const peers = peerTargets(record, clusterCIDR);
+  const mtu = podMtuIn(paths.cniConfDir);
   const {
     peers: peerErrors,
     outside,
     ...errors
-  } = await probeFromPod(podCIDR, {
-    peers: peers.slice(0, MAX_PROBED_PEERS),
-    ...(hasProxy && { service: { host: api, port: 443 } }),
-    ...(hasDns && { dns }),
-    ...(hasDns && withOutside && { outside: { server: dns.server, timeoutMs: FIRST_LOOKUP_MS } }),
-  });
+  } = await probeFromPod(
+    podCIDR,
+    {
+      peers: peers.slice(0, MAX_PROBED_PEERS),
+      ...(hasProxy && { service: { host: api, port: 443 } }),
+      ...(hasDns && { dns }),
+      ...(hasDns && withOutside && { outside: { server: dns.server, timeoutMs: FIRST_LOOKUP_MS } }),
+    },
+    mtu,
+  );
   // A node that forwards nothing has a check of its own, with the right remedy.
   const betweenNodes = judgePeers(errors.pod === '' ? peers : [], peerErrors, {
     clusterCIDR,
     tunnelled: tunnelledRanges(host, kernelNames(paths.clusterId).tunnel),
+    mtu,
     vxlanPort: lastNetworkConfig(paths)['vxlan-port'],
   });
   const leftover = leftoverLinksDiagnosis(paths, clusterCIDR, usedRanges(host, kernelNames(paths.clusterId).device));

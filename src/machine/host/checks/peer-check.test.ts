@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { INBOUND_BLOCKED, LARGE_PACKETS_LOST } from '../../../node/network/exports.ts';
 import { judgePeers, peerTargets } from './peer-check.ts';
 
 const facts = { clusterCIDR: '10.244.0.0/16', tunnelled: ['10.244.1.0/24'], vxlanPort: '4789' };
@@ -16,6 +17,8 @@ test.each([
   [['', ''], true, 'pods reach the pod network of a through VXLAN, and of b directly'],
   [[''], true, 'pods reach the pod network of a through VXLAN; not probed: b'],
   [['', 'ECONNREFUSED'], true, 'not confirmed: the probe of b was refused'],
+  [['', INBOUND_BLOCKED], false, "the pod network of b cannot open connections to this node's pods"],
+  [[LARGE_PACKETS_LOST, ''], false, "large packets from a do not reach this node's pods, whose MTU is 1500"],
   [['timed out', 'ECONNREFUSED'], false, 'pods cannot reach the pod network of a'],
 ])('the probe results %j', (errors, healthy, message) => {
   expect(judgePeers(peers, errors, facts)).toMatchObject([{ healthy, message }]);

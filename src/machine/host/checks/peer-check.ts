@@ -2,8 +2,9 @@
 import type { CheckResult } from '../../../lib/check-result.ts';
 import { familyOfRange } from '../../../lib/net/ip.ts';
 import { gatewayOf } from '../../../node/dataplane/host-state.ts';
+import { IPV6_MIN_MTU } from '../../../node/dataplane/mtu.ts';
 import { PATH_PROBE_PORTS } from '../../../node/dataplane/names.ts';
-import { isInCluster, type NetworkRecord } from '../../../node/network/exports.ts';
+import { INBOUND_BLOCKED, isInCluster, LARGE_PACKETS_LOST, type NetworkRecord } from '../../../node/network/exports.ts';
 
 /** Each takes a socket. */
 export const MAX_PROBED_PEERS = 256;
@@ -28,28 +29,52 @@ function namesOf(peers: readonly PeerTarget[]): string {
   return `${names.join(', ')}${peers.length > MAX_NAMED ? ` and ${peers.length - MAX_NAMED} more` : ''}`;
 }
 
+interface PathFacts {
+  readonly clusterCIDR: string;
+  readonly tunnelled: readonly string[];
+  readonly vxlanPort: string;
+  /** Of new pods. */
+  readonly mtu?: number;
+}
+
+const OUTCOMES: Readonly<Record<string, 'reached' | 'refused' | 'narrow' | 'blocked'>> = {
+  '': 'reached',
+  ECONNREFUSED: 'refused',
+  [LARGE_PACKETS_LOST]: 'narrow',
+  [INBOUND_BLOCKED]: 'blocked',
+};
+
 /** `errors` are those of the first `peers`. */
 export function judgePeers(
   peers: readonly PeerTarget[],
   errors: readonly string[],
-  {
-    clusterCIDR,
-    tunnelled,
-    vxlanPort,
-  }: { readonly clusterCIDR: string; readonly tunnelled: readonly string[]; readonly vxlanPort: string },
+  { clusterCIDR, tunnelled, vxlanPort, mtu = 1500 }: PathFacts,
 ): CheckResult[] {
   if (peers.length === 0) return [];
   const name = 'between nodes';
   const over = familyOfRange(clusterCIDR) === 'IPv6' ? ' over IPv6' : '';
-  const outcomes: Readonly<Record<string, 'reached' | 'refused'>> = { '': 'reached', ECONNREFUSED: 'refused' };
   const {
     reached = [],
     refused,
     lost,
-  } = Object.groupBy(peers.slice(0, errors.length), (_, i) => outcomes[errors[i] ?? ''] ?? 'lost');
+    narrow,
+    blocked,
+  } = Object.groupBy(peers.slice(0, errors.length), (_, i) => OUTCOMES[errors[i] ?? ''] ?? 'lost');
   const remedy = `Check that the node is running. Allow UDP ${vxlanPort} (VXLAN) between the machines, in a cloud's firewall too, and upgrade Skiff on both. Across NAT, and for another machine's workers, use --pod-routing wireguard. "skiff logs agent" says if a kernel lacks VXLAN.`;
   if (lost)
     return [{ name, healthy: false, message: `pods cannot reach the pod network of ${namesOf(lost)}${over}`, remedy }];
+  if (blocked) {
+    const message = `the pod network of ${namesOf(blocked)} cannot open connections to this node's pods${over}`;
+    const remedy = `Look for a firewall rule that drops new connections to ${clusterCIDR}, first on this node: nft list ruleset`;
+    return [{ name, healthy: false, message, remedy }];
+  }
+  if (narrow) {
+    const message = `large packets from ${namesOf(narrow)} do not reach this node's pods${over}, whose MTU is ${mtu}`;
+    // IPv6 needs 1280.
+    const lower = over || mtu > IPV6_MIN_MTU ? IPV6_MIN_MTU : mtu - 100;
+    const remedy = `Raise the MTU of the network between the machines. Or lower that of pods, on a server: skiff up --pod-mtu ${lower}`;
+    return [{ name, healthy: false, message, remedy }];
+  }
   if (refused) {
     const warning = `An agent that is stopped or of an older release does that. Otherwise, look for a firewall rule that rejects ${clusterCIDR}.`;
     return [

@@ -1,5 +1,6 @@
 import { SyncLoop, type SyncLoopContext } from '../../../kube/client/sync-loop.ts';
 import { familyOf } from '../../../lib/net/ip.ts';
+import { testPodOf } from '../../dataplane/host-state.ts';
 import { checkPath, type PathType } from './check-path.ts';
 import type { ProbeSockets } from './sockets.ts';
 
@@ -93,7 +94,11 @@ export class PathProber {
     for (const address of this.#gateways.filter((one) => !this.#listeners.has(one)))
       this.#listeners.set(
         address,
-        await this.#options.sockets.listen(address, (...message) => this.#receive(...message)),
+        await this.#options.sockets.listen(
+          address,
+          (...message) => this.#receive(...message),
+          (from) => this.#isTestPod(from),
+        ),
       );
   }
 
@@ -142,6 +147,10 @@ export class PathProber {
     const link = path === 'vxlan' ? this.#options.tunnel : this.#targets.get(peer)?.link;
     const own = this.#ownGateway(peer);
     if (link && own) this.#options.sockets.send(text, link, own, peer);
+  }
+
+  #isTestPod(address: string): boolean {
+    return this.#targets.values().some(({ cidr }) => testPodOf(cidr) === address);
   }
 
   #ownGateway(peer: string): string | undefined {

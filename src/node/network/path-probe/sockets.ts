@@ -5,11 +5,16 @@ import { isErrno } from '../../../lib/errors/errno.ts';
 import { addressBytes } from '../../../lib/net/ip.ts';
 import { PATH_PROBE_PORTS } from '../../dataplane/names.ts';
 import { ADDRESS_BYTES, libc, SO_BINDTODEVICE, SOCK_DGRAM, SOCK_FLAGS } from '../../dataplane/socket-calls.ts';
+import { answerTestPod } from './status-exchange.ts';
 
 /** Addresses are pod gateways, so the network sees the packets as those of pods. */
 export interface ProbeSockets {
-  /** Resolves with a function that closes the port. */
-  listen(address: string, onMessage: (text: string, from: string) => void): Promise<() => void>;
+  /** Resolves with a function that closes the ports. Connections from other than a test pod are closed at once. */
+  listen(
+    address: string,
+    onMessage: (text: string, from: string) => void,
+    isTestPod: (address: string) => boolean,
+  ): Promise<() => void>;
   /** Leaves through `link`, whichever route is preferred. A datagram that cannot be sent is lost. */
   send(text: string, link: string, from: string, to: string): void;
   /** Whether a connection is accepted or refused. */
@@ -17,6 +22,8 @@ export interface ProbeSockets {
 }
 
 const KNOCK_TIMEOUT_MS = 1500;
+/** Further ones get only the handshake. */
+const MAX_TEST_PODS = 64;
 
 const domainOf = (address: string) => (isIPv6(address) ? 10 : 2);
 
@@ -30,14 +37,17 @@ function socketAddress(address: string, port: number): Uint8Array {
 }
 
 export const probeSockets: ProbeSockets = {
-  async listen(address, onMessage) {
+  async listen(address, onMessage, isTestPod) {
     // Throws here, and not in a handler, if the native module is missing.
     libc();
     const udp = createSocket(isIPv6(address) ? 'udp6' : 'udp4', (data, from) =>
       onMessage(data.toString('latin1', 0, 64), from.address),
     );
     // For `skiff status` on other nodes.
-    const tcp = createServer((socket) => socket.destroy());
+    const tcp = createServer((socket) =>
+      isTestPod(socket.remoteAddress ?? '') ? answerTestPod(socket) : socket.destroy(),
+    );
+    tcp.maxConnections = MAX_TEST_PODS;
     const close = () => {
       udp.close();
       tcp.close();
