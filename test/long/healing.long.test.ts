@@ -137,6 +137,8 @@ describe.skipIf(unmet(whyNoContainers(), whyNoKubectl(), whyNoProgram('haproxy')
 
     test.for([
       ['meta.db', 'skiff down; truncate -s 8192 $file; truncate -s 1M $file; skiff up 2>&1 | grep -e --repair'],
+      // For a bad header, containerd itself would only warn.
+      ['meta.db', 'skiff down; yes | head -c 8192 | dd of=$file conv=notrunc; skiff up 2>&1 | grep -e --repair'],
       ['metadata.db', 'rm $file'],
     ])('with --repair for a damaged %s, and keeps the volume', async ([name, damage]) => {
       const before = await writers();

@@ -41,7 +41,7 @@ export function checkProcess(
   if (removedNode && mode !== 'foreground')
     return failed(
       name,
-      `cannot restart, because its Node.js is gone: ${removedNode}`,
+      `${pid === undefined ? 'not running, and ' : ''}cannot restart, because its Node.js is gone: ${removedNode}`,
       `Give it this one: ${commands.start}`,
     );
   if (pid === undefined)

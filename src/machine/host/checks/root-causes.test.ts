@@ -7,6 +7,8 @@ const disk = (more: object, isReadOnly = false) =>
   checkDisk('/d', { bsize: 2 ** 30, blocks: 100, bavail: 50, files: 100, ffree: 50, ...more }, isReadOnly);
 const facts = { suspended: false, lastMessage: '', commands: { start: '', logs: '' } };
 const stopped = (name: string) => checkProcess(name, { ...facts, mode: 'stopped', pid: undefined });
+const stranded = (name: string) =>
+  checkProcess(name, { ...facts, mode: 'supervisor', pid: undefined, removedNode: '/node' });
 const suspended = (name: string) => checkProcess(name, { ...facts, mode: 'supervisor', pid: 1, suspended: true });
 
 test('a cause comes first, and its consequences have no remedy of their own', () => {
@@ -37,6 +39,7 @@ test.each([
   ['disk, agent', [stopped('agent'), disk({ bavail: 0 })]],
   ['state, server', [suspended('server'), fails('control plane'), fails('state')]],
   ['state', [fails('control plane'), fails('writes'), fails('state', 'the lock file /d/db/lock.mdb is damaged')]],
+  ['server, agent', [fails('control plane'), stranded('agent'), stranded('server'), fails('dns')]],
   ['agent, node b', [fails('node a'), fails('node b'), fails('dns'), suspended('agent')]],
   ['runtime', [fails('sandbox'), fails('runtime', 'no answer from x'), fails('node a', 'not ready')]],
   ['sandbox, runtime', [fails('sandbox'), fails('runtime', 'containerd keeps its previous configuration')]],

@@ -99,7 +99,7 @@ async function stopContainers(paths: ClusterPaths): Promise<void> {
   const log = createLogger({ name: 'down', level: 'error' });
   await untilAborted(drainExternalRuntime(paths, GRACE_SECONDS, log), AbortSignal.timeout(DRAIN_TIMEOUT_MS)).catch(
     (error: unknown) =>
-      log.error(`the container runtime did not stop the containers, killing them: ${messageOf(error)}`),
+      console.error(`Warning: the container runtime did not stop the containers, killing them: ${messageOf(error)}`),
   );
   if (!hasOwnContainerd(paths)) return;
   try {
@@ -117,7 +117,9 @@ async function stopContainers(paths: ClusterPaths): Promise<void> {
     }
   } catch (error) {
     // Without the advice to repair, since this may be the repair.
-    log.error(`containerd did not stop the containers, killing them: ${messageOf(error).replace(REPAIR_ADVICE, '')}`);
+    console.error(
+      `Warning: containerd did not stop the containers, killing them: ${messageOf(error).replace(REPAIR_ADVICE, '')}`,
+    );
     const daemon = recordedContainerd(join(runDir, 'containerd.pid'), join(dir, 'config.toml'));
     if (daemon !== undefined) killAll([daemon]);
   }

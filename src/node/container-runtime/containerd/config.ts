@@ -84,6 +84,8 @@ export function containerdConfig(config: ContainerdConfig): string {
     state: config.state,
     oom_score: mayLowerOomScores ? -999 : 0,
     disabled_plugins: unusedPlugins,
+    // Otherwise containerd only warns, as of a damaged database or a full disk, and runs on without CRI.
+    required_plugins: ['io.containerd.grpc.v1.cri'],
     grpc: { address: config.socket },
     plugins: { ...cri, ...(isAtLeast(version, 1, 7) && { 'io.containerd.nri.v1.nri': nriTable(config.nriDir) }) },
   });
