@@ -12,6 +12,13 @@ const WEBHOOK = `---
   webhooks: [{name: all.example.test, admissionReviewVersions: [v1], sideEffects: None, clientConfig: {url: "https://127.0.0.1:1"},
     matchConditions: [{name: users, expression: "!(request.resource.resource in ['leases', 'subjectaccessreviews'])"}],
     rules: [{apiGroups: ["*"], apiVersions: ["*"], operations: ["*"], resources: ["*/*"]}]}]}`;
+const SIZED_POD = `---
+{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: sized},
+  spec: {storageClassName: sized, accessModes: [ReadWriteOnce], resources: {requests: {storage: 16Mi}}}}
+---
+{apiVersion: v1, kind: Pod, metadata: {name: sized},
+  spec: {nodeSelector: {kubernetes.io/hostname: one}, volumes: [{name: data, persistentVolumeClaim: {claimName: sized}}],
+    containers: [{name: main, image: "busybox:1.36", command: [sleep, "9999"], volumeMounts: [{name: data, mountPath: /data}]}]}}`;
 const TRACES = `ctr -a /run/skiff/containerd/containerd.sock -n k8s.io containers ls -q; ip -o link | cut -d: -f2; cat /proc/self/mountinfo
   cd /var/lib/skiff; ls -A volumes agent/pod-logs agent/kubelet cni/state/leases/*; cat logs/ingress.log; find /sys/fs/cgroup/pids -type d`;
 
@@ -72,6 +79,25 @@ describe.skipIf(unmet(whyNoContainers(), whyNoKubectl(), whyNoProgram('haproxy')
     const rule = `iifname != "veth*" oifname "veth*" ${match} drop`;
     await agent.sh(`nft 'table inet closed { chain in { type filter hook forward priority 0; ${rule}; }; }'`);
     expect(await status().finally(() => agent.sh('nft delete table inet closed'))).toMatch(said);
+    expect(await status()).not.toContain('✗');
+  });
+
+  test("fail if the node's own connections to pods are dropped, and name only that", async () => {
+    const { server } = cluster;
+    const rule = 'ip daddr 10.244.0.0/16 ct state new drop';
+    await server.sh(`nft 'table inet closed { chain out { type filter hook output priority 0; ${rule}; }; }'`);
+    const said = await status().finally(() => server.sh('nft delete table inet closed'));
+    expect(said.match(/^✗.*/gm)).toEqual([expect.stringMatching(/^✗ forwarding +this node cannot reach its pods/)]);
+  });
+
+  test('fail while a sized volume is read-only, until its pod is recreated', async () => {
+    const { server } = cluster;
+    await server.sh('kubectl apply -f -; kubectl wait --for=condition=Ready pod/sized --timeout=120s', SIZED_POD);
+    await server.sh(`mount -o remount,ro $(findmnt -rno TARGET | grep -m1 'skiff.dev~sized')`);
+    expect(await status()).toMatch(/^✗ volumes +the file system of the volume sized-\S+ is read-only/);
+    await server.sh('kubectl delete pod sized --now');
+    await server.sh('kubectl apply -f -; kubectl wait --for=condition=Ready pod/sized --timeout=120s', SIZED_POD);
+    await server.sh('kubectl exec sized -- touch /data/written');
     expect(await status()).not.toContain('✗');
   });
 

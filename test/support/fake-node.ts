@@ -34,6 +34,9 @@ export function fakeNode(host = new FakeHost()) {
   const lines: string[] = [];
   /** What a probe pod reports; "" is success. */
   const probes = { pod: '', service: '', dns: '', peers: [''] };
+  // The probe pods that the host connects to.
+  for (const address of ['10.244.0.255', 'fd00:1::ffff:ffff:ffff:ffff'])
+    host.listenErrors.set(`${address}:10065`, 'EADDRINUSE');
   const probe: Answer = async ({ stdin, stdout }) => {
     stdout.write(`ready\n${JSON.stringify(probes)}\n`);
     lines.push(`probe ${(await text(stdin)).trim()}`);

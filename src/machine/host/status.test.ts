@@ -58,7 +58,7 @@ test('reports a cluster that is absent, stopped in an upgrade, and partly runnin
   expect(await report(host)).toMatchInlineSnapshot(`
     "running false
     FAIL agent: not running; last message: it logged nothing (Start it: skiff up)
-    FAIL node b: not ready: no status posted (See "skiff logs agent" on that node. If it is gone for good, delete its Node. Deleting a Node deletes its pods, strands its local volumes, and lets any machine with a join token take its name.)
+    FAIL node b: not ready: no status posted (Run "skiff status" on that node. If it is gone for good, delete its Node. Deleting a Node deletes its pods, strands its local volumes, and lets any machine with a join token take its name.)
     FAIL node w: stopped (Start it: skiff node start w)
     ok settings: an interrupted change failed in the background, and was undone (See /run/skiff/undone.log.)
     ok server: running (PID, supervisor)

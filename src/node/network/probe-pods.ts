@@ -10,6 +10,8 @@ import { familyOf } from '../../lib/net/ip.ts';
 import { entryFile } from '../../lib/process/entry-file.ts';
 import { run, systemEnv } from '../../lib/process/run.ts';
 import { addressCommand, gatewayOf, hostRange, lastAddress, testPodOf } from '../dataplane/host-state.ts';
+import { PATH_PROBE_PORTS } from '../dataplane/names.ts';
+import { errorOf, handshake } from './probe-attempts.ts';
 import type { ProbeErrors, ProbeRequest, ProbeTargets } from './probe-pods-child.ts';
 
 export type { ProbeErrors, ProbeTargets };
@@ -20,13 +22,22 @@ const timeLimitMs = () => Math.round(30_000 * slowdown());
  * Sends real packets from a network namespace that is wired like a pod. It and its peer use the first and the last
  * address of the node's range, which host-local never leases, so no image, runtime or free address is needed.
  */
-export async function probeFromPod(podCIDR: string, targets: ProbeTargets, mtu?: number): Promise<ProbeErrors> {
+export async function probeFromPod(
+  podCIDR: string,
+  targets: ProbeTargets,
+  mtu?: number,
+): Promise<ProbeErrors & { readonly fromHost: string }> {
   const lock = await acquireLock(podCIDR);
   const client = startProbePod(testPodOf(podCIDR), mtu);
   const server = startProbePod(lastAddress(podCIDR), mtu);
   try {
     for (const pod of [client, server]) await pod.attach(gatewayOf(podCIDR));
-    return jsonParse(await client.ask(JSON.stringify({ ...targets, pod: server.address } satisfies ProbeRequest)));
+    const [answer, fromHost] = await Promise.all([
+      client.ask(JSON.stringify({ ...targets, pod: server.address } satisfies ProbeRequest)),
+      errorOf(handshake, { host: server.address, port: PATH_PROBE_PORTS.tcp }),
+    ]);
+    const errors: ProbeErrors = jsonParse(answer);
+    return { ...errors, fromHost };
   } finally {
     await Promise.all([client.close(), server.close()]);
     lock.close();

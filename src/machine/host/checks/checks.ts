@@ -82,7 +82,7 @@ export function checkNodeStatus(
   const title = `node ${name}`;
   const conditions = node.status.conditions ?? [];
   const ready = findCondition(conditions, 'Ready');
-  const remedy = `See "skiff logs agent" on that node. If it is gone for good, delete its Node. ${NODE_DELETION_COST}`;
+  const remedy = `Run "skiff status" on that node. If it is gone for good, delete its Node. ${NODE_DELETION_COST}`;
   if (ready?.status !== 'True') return failed(title, `not ready: ${ready?.message ?? 'no status posted'}`, remedy);
   if (leaseAgeMs > MAX_LEASE_AGE_MS * slowdown)
     return failed(title, `no heartbeat for ${Math.round(leaseAgeMs / 1000)} s`, 'See "skiff logs agent".');

@@ -56,6 +56,12 @@ test.each([
   [{ podCIDRs: [] }, /^FAIL pod network: the agent has not set up/],
 ])('a node with %j', async (record, said) => expect(await (await setUp(record)).check()).toMatch(said));
 
+test('fails if only the host cannot connect to a pod', async () => {
+  const { check, host } = await setUp();
+  host.listenErrors.clear();
+  expect(await check()).toMatch(/^FAIL forwarding: this node cannot reach its pods \(ECONNREFUSED\)/m);
+});
+
 test('names what is in the way of the pod network', async () => {
   const { check, answers, paths, host } = await setUp();
   answers[0] = [/-4 route/, '[{"dst":"10.0.0.0/8"}]'];

@@ -110,6 +110,7 @@ async function checkTraffic(
   const {
     peers: peerErrors,
     outside,
+    fromHost,
     ...errors
   } = await probeFromPod(
     podCIDR,
@@ -140,11 +141,13 @@ async function checkTraffic(
     const message = `pods cannot ${action} (${errors[probe]})${cause ? `: ${cause}` : ''}`;
     return { name, healthy: false, message, remedy };
   };
-  if (!isPrimary)
-    return [
-      await result(`${family} forwarding`, 'pod', `reach each other over ${family} on this node`),
-      ...betweenNodes,
-    ];
+  const forwarding = async (name: string, over: string): Promise<CheckResult> => {
+    if (errors.pod !== '' || fromHost === '') return result(name, 'pod', `reach each other${over} on this node`);
+    const message = `this node cannot reach its pods${over} (${fromHost}), as the ingress and HTTP probes must`;
+    const remedy = `Look for a firewall rule or a VPN that drops this host's connections to ${clusterCIDR}: nft list ruleset; ip rule`;
+    return { name, healthy: false, message, remedy };
+  };
+  if (!isPrimary) return [await forwarding(`${family} forwarding`, ` over ${family}`), ...betweenNodes];
   const skipped = (name: string): CheckResult => {
     return { name, healthy: true, message: `${hasProxy ? 'dns' : 'proxy'} is disabled; not probed` };
   };
@@ -155,7 +158,7 @@ async function checkTraffic(
       })
     ).outside ?? '';
   return Promise.all([
-    result('forwarding', 'pod', 'reach each other on this node'),
+    forwarding('forwarding', ''),
     ...betweenNodes,
     hasProxy
       ? result('services', 'service', `reach the kubernetes Service at ${joinHostPort(api, 443)}`)

@@ -9,12 +9,14 @@ import { hasExternalPodNetwork, hasOnlyOwnPlugin } from '../../../node/network/e
 import type { ClusterPaths } from '../../data-dir/paths.ts';
 import { isWorkerDir } from '../../data-dir/worker-dirs.ts';
 import { findInstallation } from '../../supervisor/installation.ts';
+import { podsDir } from '../teardown/runtime-dirs.ts';
 import { failed, passed } from './checks.ts';
 import { checkContainers } from './container-check.ts';
 import { checkDamage } from './damage-check.ts';
 import { checkDisks } from './disk-checks.ts';
 import { checkNetwork } from './network-checks.ts';
 import { checkRuntime, isRuntimeSilent, runtimeRemedy } from './runtime-check.ts';
+import { checkSizedVolumes } from './volume-check.ts';
 
 const TIMEOUT_MS = 20_000;
 const DISK_REMEDY = 'Make sure that it is a writable directory with free space, and look for disk errors in "dmesg".';
@@ -55,7 +57,8 @@ export function nodeChecks(node: CheckedNode): (withOutside: boolean) => Promise
     if (!(await node.trySandbox(hostNetwork))) return 'not tried: the runtime has no pod yet, and may lack its image';
     return `a pod sandbox started${hostNetwork ? ' in the host network; third-party CNI plugins were not tried' : ''}`;
   });
-  const volumes = writeTrial('volumes', paths.localVolumes, join(paths.agentDir, 'kubelet'));
+  const volumeDirs = writeTrial('volumes', paths.localVolumes, join(paths.agentDir, 'kubelet'));
+  const volumes = async () => (await checkSizedVolumes(podsDir(paths))) ?? volumeDirs();
   const logs = writeTrial('logs', paths.podLogs, paths.logs);
   const pods = async () => {
     const runtime = await checkRuntime(paths, externalRuntime);

@@ -40,6 +40,7 @@ test.each([
   ['state, server', [suspended('server'), fails('control plane'), fails('state')]],
   ['state', [fails('control plane'), fails('writes'), fails('state', 'the lock file /d/db/lock.mdb is damaged')]],
   ['server, agent', [fails('control plane'), stranded('agent'), stranded('server'), fails('dns')]],
+  ['control plane', [fails('between nodes'), fails('control plane', 'not ready: Unauthorized')]],
   ['agent, node b', [fails('node a'), fails('node b'), fails('dns'), suspended('agent')]],
   ['runtime', [fails('sandbox'), fails('runtime', 'no answer from x'), fails('node a', 'not ready')]],
   ['sandbox, runtime', [fails('sandbox'), fails('runtime', 'containerd keeps its previous configuration')]],

@@ -22,13 +22,15 @@ const EFFECTS: readonly (readonly [cause: RegExp, consequences?: RegExp])[] = [
   [/^certificates:/, /certificate (has expired|is not yet valid)/],
   [/^server: (not running|restarting|process)/, /^(control plane|registry):/],
   [/^etcd: (?!member )/, /^(control plane|writes):/],
+  // A retired machine.
+  [/^control plane: .*Unauthorized/, /^(services|between nodes):/],
   [/^control plane:/, /^services:|^node \S+: control plane:/],
   [/^agent: cannot restart/, /^pod network: cannot probe/],
   [/^agent: (not running|restarting|process)/, /^(kubelet|runtime|dns|own node):/],
   [/^kubelet:/, /^(dns|own node):|^runtime: no answer/],
   [/^runtime: (no answer|\w+ is false)/, /^sandbox:|^own node: not ready/],
   [/^disk:/, /^own node: .*DiskPressure/],
-  [/^forwarding:/, /^(between nodes|services|dns):/],
+  [/^forwarding:/, /^(between nodes|services|dns):|^node \S+: between nodes:/],
   [/^wireguard:/, /^between nodes:/],
   [/^node \S+: (stopped|partitioned|not ready|agent:|the server cannot)/, /^between nodes:/],
 ];

@@ -76,7 +76,9 @@ function goName(name: string): string {
 }
 
 function rpcError(error: ServiceError): RpcError {
-  return new RpcError(codeNames.get(error.code) ?? 'Unknown', error.details || error.message);
+  // grpc-js appends this to a connection error even without a note.
+  const message = (error.details || error.message).replace(/ Resolution note: $/, '');
+  return new RpcError(codeNames.get(error.code) ?? 'Unknown', message);
 }
 
 /** For a log line: errors of the runtime and of plugins need no stack trace. */

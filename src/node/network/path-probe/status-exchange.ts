@@ -3,6 +3,7 @@
 
 import { connect, type Socket } from 'node:net';
 import { PATH_PROBE_PORTS } from '../../dataplane/names.ts';
+import type { Endpoint } from '../probe-attempts.ts';
 
 export const LARGE_PACKETS_LOST = 'large packets are lost';
 export const INBOUND_BLOCKED = 'inbound connections are blocked';
@@ -30,7 +31,7 @@ export function answerTestPod(socket: Socket, port: number = PATH_PROBE_PORTS.tc
 }
 
 /** The pod's side. An agent that is suspended, slow or of an earlier release says nothing, and then the handshake counts. */
-export function askAgent(target: { readonly host: string; readonly port: number }, timeout: number): Promise<void> {
+export function askAgent(target: Endpoint, timeout: number): Promise<void> {
   const socket = connect({ ...target, timeout });
   let received = 0;
   return new Promise<void>((resolve, reject) => {

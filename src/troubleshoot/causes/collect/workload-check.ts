@@ -26,11 +26,11 @@ export async function checkWorkloads(client: Client, explainCommand: string, now
         healthy: true,
         message: gaps.length > 0 ? `partly checked: ${gaps.join(' ')}` : 'no problems found',
       };
-    const first = errors.slice(0, 3).map(({ subject, reason }) => `${objectText(subject)} (${reason})`);
+    const titles = [...new Set(errors.map(({ subject, reason }) => `${objectText(subject)} (${reason})`))];
     return {
       name,
       healthy: true,
-      message: `${plural(errors.length, 'problem')}: ${first.join(', ')}${errors.length > 3 ? ', ...' : ''}`,
+      message: `${plural(errors.length, 'problem')}: ${titles.slice(0, 3).join(', ')}${titles.length > 3 ? ', ...' : ''}`,
       warning,
     };
   } catch (error) {

@@ -1,0 +1,16 @@
+import { expect, test } from 'vitest';
+import { FakeHost } from '../../../../test/support/fake-host.ts';
+import { checkSizedVolumes } from './volume-check.ts';
+
+const SIZED = 'sized-0f0e0d0c-1111-2222-3333-444444444444';
+
+test.each([
+  [SIZED, 'rw', undefined],
+  [SIZED, 'ro', false],
+  [SIZED, 'rw,emergency_ro', false],
+  ['a-read-only-csi-volume', 'ro', undefined],
+])('the volume %s with the options %s is healthy: %s', async (name, options, healthy) => {
+  const table = `1 0 8:1 / / rw - ext4 /dev/a rw\n2 1 7:0 / /pods/a/volumes/b/${name} rw - ext4 /dev/loop0 ${options}`;
+  new FakeHost().write('/proc/self/mountinfo', table);
+  expect((await checkSizedVolumes('/pods'))?.healthy).toBe(healthy);
+});
