@@ -86,7 +86,8 @@ export async function waitFor(
   detail: Detail,
 ): Promise<void> {
   const title = componentTitles[component];
-  const lastMessage = () => failureMessage(recentLines(logFile(paths, component), start.logSize)).replace(/\.$/, '');
+  const lines = () => recentLines(logFile(paths, component), start.logSize).filter(Boolean);
+  const lastMessage = (among = lines()) => failureMessage(among).replace(/\.$/, '');
   let deadline = new StartDeadline(timeoutSeconds[component]);
   const pids = new Set<number>();
   for (;;) {
@@ -102,8 +103,10 @@ export async function waitFor(
     const isImporting = component === 'agent' && existsSync(savedImagesDir(paths.containerd.dir));
     if (isImporting && deadline.hasPassed) deadline = new StartDeadline(timeoutSeconds[component]);
     if (deadline.hasPassed) {
+      // For a process that was running already, a fatal error in the log is that of an earlier one.
+      const last = start.time === 0 && pids.size === 1 ? lastMessage(lines().slice(-1)) : lastMessage();
       throw new Error(
-        `The ${title} is not ready after ${deadline.seconds} s: ${problem}. Last message: ${lastMessage()}. Log: ${logs}`,
+        `The ${title} is not ready after ${deadline.seconds} s: ${problem}. Last message: ${last}. Log: ${logs}`,
       );
     }
     detail(isImporting ? 'importing the saved images' : problem);

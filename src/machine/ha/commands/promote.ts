@@ -1,5 +1,6 @@
 // An agent becomes a server. Its agent runs untouched until the server has its vote, so a failure costs nothing.
 import { existsSync, rmSync } from 'node:fs';
+import { isReason } from '../../../kube/api/machinery/errors.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
 import { removeTree } from '../../../lib/fs/remove-tree.ts';
 import { replaceFile } from '../../../lib/fs/replace-file.ts';
@@ -9,6 +10,7 @@ import { type ClusterPaths, clusterPaths } from '../../data-dir/paths.ts';
 import { resolveSettings, storeSettings } from '../../data-dir/settings.ts';
 import { type Prepared, startOrUpgrade, type UpOptions, up } from '../../host/exports.ts';
 import { hasJoined } from '../../membership/exports.ts';
+import { withClient } from '../../pki/connect.ts';
 import {
   findInstallation,
   type Installation,
@@ -38,6 +40,7 @@ export async function beginPromotion(agent: Installation, options: UpOptions, re
   requireSameNode(valuesOf(agent, 'agent'), options.settings);
   await requireSameCluster(paths, paths.kubeletKubeconfig, request);
   await requireSupervised(agent);
+  await requireAdmitted(paths);
   if (hasUnit(paths, 'agent')) requireUnitName(paths, 'server');
   const bundle = await fetchBundle(url, token, caCertHash);
   if (bundle.etcd) await findEtcd();
@@ -56,6 +59,17 @@ export async function beginPromotion(agent: Installation, options: UpOptions, re
     await clearServer(paths, options.progress);
     throw error;
   }
+}
+
+/** A server's token cannot get an agent its certificate. Other errors are left to the steps that follow. */
+async function requireAdmitted({ kubeletKubeconfig }: ClusterPaths): Promise<void> {
+  const answer = await withClient(kubeletKubeconfig, (client) => client.raw('/readyz')).catch(
+    (error: unknown) => error,
+  );
+  if (!isReason(answer, 'Unauthorized')) return;
+  throw roleRefusal(
+    'The cluster refuses this node: it was retired, or its certificate has expired. First run the command that "skiff token create" prints on a server, and then this one again.',
+  );
 }
 
 /** Starts the server, and then moves the agent to it. */

@@ -5,6 +5,7 @@ import { joinableCluster } from '../../../../test/support/joinable-cluster.ts';
 import { testAuthority } from '../../../../test/support/x509-testing.ts';
 import { leases } from '../../../kube/api/coordination/v1.gen.ts';
 import { nodes } from '../../../kube/api/core/v1.gen.ts';
+import { loadKubeconfig } from '../../../kube/client/http/kubeconfig.ts';
 import { formatMicroTime } from '../../../kube/schema/scalars/time.ts';
 import { skiffBuild } from '../../../lib/version.ts';
 import { writeFiles } from '../../data-dir/files.testing.ts';
@@ -129,6 +130,20 @@ test('an agent becomes a server with its own flags, and an agent again', async (
   expect(await up('agent', {}, { token: 'abcdef.0123456789abcdef' })).toContain('invalid or expired');
   expect(await up('agent', { nodeName: 'b' })).toContain('remove --node-name');
   expect([await up('agent'), roles()]).toEqual([`${RESTART}; > stop server; a is an agent now`, AGENT]);
+});
+
+test('an agent that the cluster refuses is told to join again before its promotion', async () => {
+  const { up, paths, roles } = await setUp();
+  await up('agent');
+  const { server, ca = '' } = loadKubeconfig(paths.kubeletKubeconfig);
+  const refused = {
+    'current-context': 'a',
+    contexts: [{ name: 'a', context: { cluster: 'a', user: 'a' } }],
+    clusters: [{ name: 'a', cluster: { server, 'certificate-authority-data': btoa(ca) } }],
+    users: [{ name: 'a', user: { token: 'revoked' } }],
+  };
+  writeFileSync(paths.kubeletKubeconfig, JSON.stringify(refused));
+  expect([await up('server'), roles()]).toEqual([expect.stringContaining('The cluster refuses this node'), AGENT]);
 });
 
 test('a failed promotion is undone until the server runs, and finished by the next command after that', async () => {
