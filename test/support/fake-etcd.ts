@@ -110,7 +110,7 @@ export async function fakeEtcd(spec: string, record: Partial<MemberRecord> = {},
   const settings = { name: 'a', address: '127.0.0.1', port: 2479, program: install('3.5.26'), flags: [] };
   writeMember(paths, { ...settings, state: 'member', id: '1', clusterId: '7', peers, ...record });
   createEtcdCa(paths);
-  writeFiles(memberFiles(paths).data, ['member/wal/0']);
+  writeFiles(memberFiles(paths).data, ['member/wal/0.wal']);
   const session = openSession(paths);
   if (etcd.members.some(({ name, isDown }) => name === 'a' && !isDown))
     await startEtcd(paths, session.member, { kind: 'restart' });

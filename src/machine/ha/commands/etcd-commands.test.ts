@@ -50,7 +50,7 @@ test('a recovery that fails has worked on a copy, and starts what it stopped', a
     host.log.add(`> etcd ${args.filter((arg) => /^--(data-dir|force)/.test(arg)).join(' ')}`);
     throw new Error('panic: bad page');
   });
-  const files = () => listTree(paths.dataDir).filter((name) => name.endsWith('wal/0'));
+  const files = () => listTree(paths.dataDir).filter((name) => name.endsWith('wal/0.wal'));
   expect(await told(recover(paths.dataDir, true, progress))).toMatchInlineSnapshot(`
     "> stop server
     > stop etcd
@@ -59,7 +59,7 @@ test('a recovery that fails has worked on a copy, and starts what it stopped', a
     > start server
     Error: etcd cannot continue from this member's data (panic: bad page): use another server, or restore a backup. Nothing was changed."
   `);
-  expect([files(), readMember(paths)?.peers.length]).toEqual([['etcd-member/data/member/wal/0'], 2]);
+  expect([files(), readMember(paths)?.peers.length]).toEqual([['etcd-member/data/member/wal/0.wal'], 2]);
 });
 
 test('a removal names what is left to do, and a defragmentation ends with the sizes', async () => {
@@ -120,7 +120,7 @@ test('a copy that still has other members is not used, nor one that was only rea
   expect(await told(recover(paths.dataDir, true, progress))).toMatch(/still lists 2 members. Nothing was changed.$/);
   const copy = join(paths.dataDir, 'copy');
   const read = () => withStoppedMember(paths, copy, async () => listTree(copy));
-  expect([await read(), rewritten()]).toEqual([expect.arrayContaining(['member/wal/0', 'rewritten']), []]);
+  expect([await read(), rewritten()]).toEqual([expect.arrayContaining(['member/wal/0.wal', 'rewritten']), []]);
   updateMember(paths, { state: 'joining' });
   await expect(read()).rejects.toThrow('no complete copy');
 });

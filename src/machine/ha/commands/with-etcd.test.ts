@@ -125,7 +125,7 @@ test('the first member is recorded only once it runs, and names the cluster that
   host.onStart = () => false;
   expect(await upWith(host, { ha: true })).toMatch(/^> start etcd\nError: etcd failed to start/);
   expect([readMember(paths), existsSync(memberFiles(paths).data)]).toEqual([undefined, false]);
-  host.onStart = () => writeFiles(memberFiles(paths).data, ['member/wal/0']);
+  host.onStart = () => writeFiles(memberFiles(paths).data, ['member/wal/0.wal']);
   writeFileSync(memberFiles(paths).replaces, '6');
   expect(await upWith(host)).toMatch(/^> start etcd\n> up\n/);
   expect([readMember(paths), [...etcd.keys]]).toMatchObject([

@@ -22,7 +22,7 @@ async function memberOn(version: string) {
   await chooseProgram(paths, settings);
   const { data, programs } = memberFiles(paths);
   mkdirSync(join(data, 'member/wal'), { recursive: true });
-  writeFileSync(join(data, 'member/wal/0'), 'entries');
+  writeFileSync(join(data, 'member/wal/0.wal'), 'entries');
   const said: string[] = [];
   const up = () => changeVersion(paths, settings, [], (text) => said.push(text));
   const next = async () => (await chooseProgram(paths, settings)).version;
@@ -36,7 +36,7 @@ test('only `up` takes a newly installed version, after a copy of the data, and c
   await up();
   expect([await next(), said]).toEqual(['3.5.16', [expect.stringContaining('from etcd 3.4.23 to 3.5.16')]]);
   const [copy = ''] = readdirSync(join(paths.dataDir, 'rollback')).sort();
-  expect(readFileSync(join(paths.dataDir, 'rollback', copy, 'data/member/wal/0'), 'utf8')).toBe('entries');
+  expect(readFileSync(join(paths.dataDir, 'rollback', copy, 'data/member/wal/0.wal'), 'utf8')).toBe('entries');
   install('3.5.30');
   const change = await up();
   expect([await change?.undo(), await change?.undo(), await next()]).toEqual([true, false, '3.5.16']);

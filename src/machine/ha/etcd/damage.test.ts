@@ -20,6 +20,8 @@ test("only an error about the data, since etcd last served, counts as a member's
   expect(found).toEqual(['failed to open WAL: crc mismatch', undefined, undefined, undefined]);
   writeFiles(memberFiles(paths).data, ['member/snap/db'], 'x'.repeat(16384));
   expect(memberDamage(paths)).toMatch(/^member\/snap\/db: ./);
+  rmSync(`${memberFiles(paths).data}/member/wal/0.wal`);
+  expect(memberDamage(paths)).toBe('its write-ahead log is missing');
   loseData();
   expect(memberDamage(paths)).toBe('its write-ahead log is missing');
   updateMember(paths, { state: 'joining' });

@@ -56,7 +56,7 @@ test('an invitation sets the earlier data aside, and passes on the flags', async
   expect(await told(acceptInvitation(paths, { ...settings, flags: ['y=2'] }))).toBe('> stop etcd');
   expect(readMember(paths)).toMatchObject({ ...NEW, peers: ['peer'], flags: ['x=1', 'y=2'] });
   expect([isInvited(paths), hasMemberData(paths)]).toEqual([false, false]);
-  expect(listTree(paths.dataDir)).toContainEqual(expect.stringMatching(/^rollback\/etcd-.*\/wal\/0$/));
+  expect(listTree(paths.dataDir)).toContainEqual(expect.stringMatching(/^rollback\/etcd-.*\/wal\/0\.wal$/));
 });
 
 test.each([

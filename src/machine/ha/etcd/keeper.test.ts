@@ -102,7 +102,7 @@ test('an invited server joins by itself, and takes its vote only when no command
     { ...defaultSettings, nodeName: 'a', advertiseAddress: '127.0.0.1' },
     silent,
   );
-  writeFiles(memberFiles(paths).data, ['member/wal/0']);
+  writeFiles(memberFiles(paths).data, ['member/wal/0.wal']);
   host.install('flock', () => Promise.reject(new Error('held')));
   const rounds = [() => host.install('flock', () => ''), () => etcd.members.splice(1, 1), () => keeper.stop()];
   replace(realClock, 'sleep', async () => {

@@ -1,5 +1,5 @@
 // What a server keeps about its supervised etcd member. This file loads no gRPC code.
-import { existsSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import * as v from 'valibot';
@@ -110,7 +110,11 @@ export function memberPorts(paths: DataDir): number[] {
   }
 }
 
-export const hasMemberData = (paths: DataDir): boolean => existsSync(join(memberFiles(paths).data, 'member', 'wal'));
+/** As etcd judges it: without a file of the write-ahead log, it would start as a new member. */
+export function hasMemberData(paths: DataDir): boolean {
+  const dir = join(memberFiles(paths).data, 'member', 'wal');
+  return existsSync(dir) && readdirSync(dir).some((name) => name.endsWith('.wal'));
+}
 
 export const isInvited = (paths: DataDir): boolean => existsSync(memberFiles(paths).invitation);
 

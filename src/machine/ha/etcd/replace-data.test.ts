@@ -25,5 +25,5 @@ test('damaged data is kept, and the member loses its ID', async () => {
   await host.start('server');
   expect(await told(setMemberDataAside(paths))).toBe('> stop server\n> stop etcd');
   expect([readMember(paths), hasMemberData(paths)]).toEqual([{ ...session.member, state: 'joining', id: '' }, false]);
-  expect(listTree(paths.dataDir)).toContainEqual(expect.stringMatching(/^rollback\/etcd-.*\/wal\/0$/));
+  expect(listTree(paths.dataDir)).toContainEqual(expect.stringMatching(/^rollback\/etcd-.*\/wal\/0\.wal$/));
 });

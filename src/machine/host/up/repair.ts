@@ -29,7 +29,7 @@ export async function repairThen(
       throw new ConfigurationError(`The ${componentTitles[component]} was started by hand. Stop it before a repair.`);
   }
   const etcd = found.some(({ owner }) => owner === 'etcd') ? await loadEtcdReplaceData() : undefined;
-  await etcd?.requireOtherCopies(paths);
+  if (etcd) await progress.step('Quorum of the other servers', () => etcd.requireOtherCopies(paths));
   for (const { owner, message } of found) progress.say(`${message}. ${repairCosts[owner]}`);
   const kept = (dir: string) => progress.say(`The damaged data is kept in ${dir}.`);
 
