@@ -119,4 +119,14 @@ describe.skipIf(unmet(whyNoContainers(), whyNoKubectl(), whyNoProgram('haproxy')
     await expect.poll(status, { timeout: 60_000 }).toMatch(/^✗ upstream dns .*but its pods do not/);
     upstream.stdin.end();
   });
+
+  test("fail once a volume's directory is deleted under its pod, and the advice brings it back", async () => {
+    const { server } = cluster;
+    await server.sh('kubectl delete configmap -n kube-system skiff-dns; skiff backup create all.tar.gz');
+    await server.sh('rm -rf /var/lib/skiff/volumes/pvc-*');
+    expect(await status()).toMatch(/^✗ volumes +the directory of the PersistentVolume pvc-\S+ was deleted/);
+    expect(await server.sh('skiff restore all.tar.gz --missing --dry-run')).toContain('one-0');
+    await server.sh('skiff restore all.tar.gz --missing');
+    await expect.poll(status, { timeout: 120_000 }).not.toContain('✗');
+  });
 });

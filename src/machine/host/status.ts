@@ -88,6 +88,7 @@ export async function status(dataDir: string, checkWorkloads: WorkloadCheck): Pr
       ...(await checkDamage(installation)),
       ...checkStoreFile(paths, false),
       ...checkBuildCopy(installation),
+      ...(await checkDisks(paths)).filter(({ healthy }) => !healthy),
       failed('cluster', `The cluster in ${paths.dataDir} is stopped.`, `Start it: ${startCommand(installation)}`),
     ]);
   const nodeChecks =

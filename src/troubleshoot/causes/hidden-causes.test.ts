@@ -135,6 +135,25 @@ test("a pod that its node refuses an address has the node's cause and remedy", (
 });
 
 test.each([
+  ['docker.io/library/a:1', ['HealthCheckFailed']],
+  ['docker.io/library/a:10', ['ExecFormatError']],
+])('a container of %s fails on a node that has a damaged image', (image, reasons) => {
+  const message =
+    "files: containerd's data is damaged (files of the image docker.io/library/a:1 were changed)\nRepair.";
+  const both = [
+    { type: 'Ready', status: 'True' },
+    { type: 'HealthCheckFailed', status: 'True', message },
+  ];
+  const node = object('v1', 'Node', 'b', { spec: {}, status: { conditions: both } }, { namespace: undefined });
+  const terminated = { exitCode: 128, reason: 'StartError', message: 'exec /bin/sh: exec format error' };
+  const pod = object('v1', 'Pod', 'new', {
+    spec: { nodeName: 'b', restartPolicy: 'Never', containers: [{ name: 'main', image }] },
+    status: { phase: 'Failed', containerStatuses: [{ name: 'main', image, restartCount: 0, state: { terminated } }] },
+  });
+  expect(diagnoseObjects([node, pod]).problems.map(({ reason }) => reason)).toEqual(reasons);
+});
+
+test.each([
   ['system:serviceaccount:metallb-system:controller', 'Give that load balancer a pool'],
   ['admin', 'Return the Service to Skiff'],
 ])('a Service that %s has taken and left without an address', (owner, remedy) => {

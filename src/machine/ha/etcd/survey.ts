@@ -84,7 +84,7 @@ export async function survey({ admin, member }: Session): Promise<Survey> {
 export async function repeatFor<T>(ms: number, attempt: () => Promise<T | undefined>): Promise<T | undefined> {
   for (const end = pollClock.now() + ms; ; await pollClock.sleep(RETRY_MS)) {
     const result = await attempt();
-    if (result !== undefined || pollClock.now() > end) return result;
+    if (result !== undefined || pollClock.now() >= end) return result;
   }
 }
 
@@ -104,10 +104,14 @@ export const awaitQuorum = (
   });
 
 /** For a verdict. One slow answer on a busy machine, or an election, must not count as a lost member or quorum. */
-export async function confirmedSurvey(session: Session): Promise<Survey> {
-  const first = await survey(session);
-  if (first.via !== undefined && votersOf(first.members).every(isHealthy)) return first;
-  return (await awaitQuorum(session, QUORUM_WAIT_MS * slowdown())) ?? first;
+export async function confirmedSurvey(session: Session, load = slowdown): Promise<Survey> {
+  let last: Survey = { members: [], via: undefined };
+  // On an idle machine this is one attempt.
+  const whole = await repeatFor(QUORUM_WAIT_MS * (Math.floor(load()) - 1), async () => {
+    last = await survey(session);
+    return last.via !== undefined && votersOf(last.members).every(isHealthy) ? last : undefined;
+  });
+  return whole ?? (await awaitQuorum(session, QUORUM_WAIT_MS * load())) ?? last;
 }
 
 export async function requireQuorum(session: Session): Promise<Survey & { readonly via: string }> {

@@ -16,7 +16,7 @@ import { checkDamage } from './damage-check.ts';
 import { checkDisks } from './disk-checks.ts';
 import { checkNetwork } from './network-checks.ts';
 import { checkRuntime, isRuntimeSilent, runtimeRemedy } from './runtime-check.ts';
-import { checkSizedVolumes } from './volume-check.ts';
+import { checkMountedVolumes } from './volume-check.ts';
 
 const TIMEOUT_MS = 20_000;
 const DISK_REMEDY = 'Make sure that it is a writable directory with free space, and look for disk errors in "dmesg".';
@@ -58,7 +58,7 @@ export function nodeChecks(node: CheckedNode): (withOutside: boolean) => Promise
     return `a pod sandbox started${hostNetwork ? ' in the host network; third-party CNI plugins were not tried' : ''}`;
   });
   const volumeDirs = writeTrial('volumes', paths.localVolumes, join(paths.agentDir, 'kubelet'));
-  const volumes = async () => (await checkSizedVolumes(podsDir(paths))) ?? volumeDirs();
+  const volumes = async () => (await checkMountedVolumes(podsDir(paths))) ?? volumeDirs();
   const logs = writeTrial('logs', paths.podLogs, paths.logs);
   const pods = async () => {
     const runtime = await checkRuntime(paths, externalRuntime);

@@ -1,5 +1,5 @@
 import { stat } from 'node:fs/promises';
-import { basename } from 'node:path';
+import { basename, dirname } from 'node:path';
 import { SIZED_NAME } from '../../../kube/api/helpers/sized-volumes.ts';
 import type { CheckResult } from '../../../lib/check-result.ts';
 import { isErrno } from '../../../lib/errors/errno.ts';
@@ -9,6 +9,9 @@ import { failed } from './checks.ts';
 /** What ext4 shows after an error. Skiff itself mounts no sized volume read-only. */
 const FAILED_OPTIONS = ['ro', 'emergency_ro', 'shutdown'];
 
+const LIST_CLAIMS =
+  'kubectl get pv -o custom-columns=HANDLE:.spec.csi.volumeHandle,NAMESPACE:.spec.claimRef.namespace,CLAIM:.spec.claimRef.name';
+
 /** XFS shows nothing in the mount table once it has shut down, but fails every call. */
 const hasFailed = async ({ options, point }: Mount): Promise<boolean> =>
   options.some((option) => FAILED_OPTIONS.includes(option)) ||
@@ -17,16 +20,26 @@ const hasFailed = async ({ options, point }: Mount): Promise<boolean> =>
     (error: unknown) => isErrno(error, 'EIO'),
   );
 
-/** Undefined unless the file system of a mounted sized volume no longer takes writes. */
-export async function checkSizedVolumes(podsDir: string): Promise<CheckResult | undefined> {
+/** The kernel marks a bind mount whose directory is gone. */
+const isDeleted = ({ root, point }: Mount): boolean =>
+  root.endsWith('//deleted') && dirname(point).endsWith('~local-volume');
+
+/** Undefined unless a volume that a pod has mounted no longer takes writes. */
+export async function checkMountedVolumes(podsDir: string): Promise<CheckResult | undefined> {
   for (const mount of await mountsBelow(podsDir)) {
     const name = basename(mount.point);
-    if (!SIZED_NAME.test(name) || !(await hasFailed(mount))) continue;
-    return failed(
-      'volumes',
-      `the file system of the volume ${name} is read-only or has shut down`,
-      `Look for disk errors in "dmesg". Then delete all pods that use it, so that it is checked and mounted again. This names its claim: kubectl get pv -o custom-columns=HANDLE:.spec.csi.volumeHandle,NAMESPACE:.spec.claimRef.namespace,CLAIM:.spec.claimRef.name`,
-    );
+    if (isDeleted(mount))
+      return failed(
+        'volumes',
+        `the directory of the PersistentVolume ${name} was deleted while a pod uses it`,
+        'This shows on a server what a backup can bring back: skiff restore --missing --dry-run',
+      );
+    if (SIZED_NAME.test(name) && (await hasFailed(mount)))
+      return failed(
+        'volumes',
+        `the file system of the volume ${name} is read-only or has shut down`,
+        `Look for disk errors in "dmesg". Then delete all pods that use it, so that it is checked and mounted again. This names its claim: ${LIST_CLAIMS}`,
+      );
   }
   return undefined;
 }

@@ -2,7 +2,7 @@
 
 import { failedWithNode } from '../../../kube/api/contracts/node-stopped.ts';
 import type { Container, ContainerStateTerminated, ContainerStatus, Pod } from '../../../kube/api/core/v1.gen.ts';
-import { pods } from '../../../kube/api/core/v1.gen.ts';
+import { nodes, pods } from '../../../kube/api/core/v1.gen.ts';
 import { isPodReady } from '../../../kube/api/helpers/pod-status.ts';
 import { refKey } from '../../../kube/api/machinery/object-ref.ts';
 import { type Cause, SETTLE_MS, SLOW_MS, START_MS, since, timeOf } from '../model/cause.ts';
@@ -15,6 +15,7 @@ import { deadlockCauses } from './deadlock.ts';
 import { configuredCauses, dependencyCauses } from './dependency.ts';
 import { forbiddenCause } from './forbidden.ts';
 import { logCause } from './log-causes.ts';
+import { damagedImageCauses } from './node.ts';
 import { probeCause, probeFailure } from './probe.ts';
 import { correctCommand, outOfMemory, START_REASONS, startCause } from './start.ts';
 import { Template } from './template-fix.ts';
@@ -70,6 +71,8 @@ export function exitCauses(
   cluster: Cluster,
 ): readonly Cause[] {
   const { reason = '', message = '' } = exit;
+  const damaged = damagedImageCauses(cluster.get(nodes, '', pod.spec.nodeName ?? ''), status.image);
+  if (damaged.length > 0) return damaged;
   if (START_REASONS.test(reason)) return [startCause(pod, container, message, cluster)];
   const lines = [
     ...cluster.log(pod, container.name, logKind(status)),

@@ -75,6 +75,10 @@ export function podNetworkCauses(node: Node): Cause[] {
   ];
 }
 
+/** Whatever a container of a damaged image prints or exits with follows from that damage. */
+export const damagedImageCauses = (node: Node | undefined, image: string): Cause[] =>
+  (node ? failedCheckCauses(node) : []).filter(({ cause }) => cause.includes(`the image ${image} `));
+
 function failedCheckCauses(node: Node): Cause[] {
   const [cause, ...remedy] = badCondition(node, HEALTH_CONDITION)?.message?.split('\n') ?? [];
   if (cause === undefined) return [];
