@@ -28,7 +28,6 @@ import { requireProgram, versionOf } from './programs.ts';
 import { refreshRegistries, setUpRegistries } from './registries.ts';
 import type { RegistryFlags } from './registry-flags.ts';
 import { chooseSnapshotter } from './snapshotter.ts';
-import { isSameToml } from './toml-entries.ts';
 
 export interface ContainerdOptions {
   /** For images, snapshots, configuration and log: DATA_DIR/containerd. */
@@ -194,8 +193,7 @@ class ManagedContainerd implements Containerd {
   }
 
   async #writeConfig(): Promise<void> {
-    // An earlier release wrote the same settings in another order, which is no reason for a restart.
-    if (isSameToml(this.#merged, (await readFile(this.#config, 'utf8').catch(ignoreErrno('ENOENT'))) ?? '')) return;
+    if ((await readFile(this.#config, 'utf8').catch(ignoreErrno('ENOENT'))) === this.#merged) return;
     // containerd reads its configuration only at start. Containers keep running.
     await replaceFileAsync(this.#config, this.#merged, {
       durability: 'unsynced',

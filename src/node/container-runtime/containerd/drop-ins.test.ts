@@ -1,7 +1,6 @@
 import { parse } from 'smol-toml';
 import { expect, test } from 'vitest';
 import { handlerNames, mergeDropIns } from './drop-ins.ts';
-import { isSameToml } from './toml-entries.ts';
 
 const generated = `version = 2
 root = "/data"
@@ -64,10 +63,3 @@ test.each([
   ['a = [1,', 'invalid TOML in line 1'],
   ['a =\nb = 1', 'invalid TOML in line 1'],
 ])('refuses %j', (text, problem) => expect(() => merge(text)).toThrow(`containerd drop-in 0.toml: ${problem}`));
-
-test('configurations are compared by their settings, so that an upgrade does not restart containerd', () => {
-  const written = 'a = ["x","y"]\n\n[t]\nb = 1\n\n[t.u]\nc = true\n';
-  expect(isSameToml(written, 'a = [ "x", "y" ]\n[t.u]\nc = true\n[t]\nb = 1\n')).toBe(true);
-  for (const other of ['', 'a = [', written.replace('1', '1.0'), written.replace('"x","y"', '"y","x"')])
-    expect(isSameToml(written, other)).toBe(false);
-});

@@ -1,4 +1,3 @@
-import { isDeepStrictEqual } from 'node:util';
 import { parse, stringify, TomlError, type TomlTable, type TomlValue } from 'smol-toml';
 
 /** One setting of a TOML document. An array is one value, and so is an empty table. */
@@ -47,14 +46,4 @@ export function tomlText(entries: readonly TomlEntry[]): string {
     }
   }
   return stringify(root, { numbersAsFloat: true });
-}
-
-/** Whether two documents have the same settings, however they are written. An invalid one equals no other. */
-export function isSameToml(one: string, other: string): boolean {
-  const settings = (text: string) => new Map(tomlEntries(text).map(({ path, value }) => [joinKey(path), value]));
-  try {
-    return one === other || isDeepStrictEqual(settings(one), settings(other));
-  } catch {
-    return false;
-  }
 }
