@@ -6,8 +6,8 @@ import { createInterface } from 'node:readline';
 import { jsonParse } from '../../lib/json-parse.ts';
 import { PATH_PROBE_PORTS } from '../dataplane/names.ts';
 import { outsideLookupError } from './outside-lookup.ts';
+import { type Endpoint, errorOf, handshake, probeTimeoutMs } from './path-probe/attempts.ts';
 import { askAgent } from './path-probe/status-exchange.ts';
-import { type Endpoint, errorOf, handshake, probeTimeoutMs } from './probe-attempts.ts';
 
 export interface ProbeTargets {
   /** Absent: not probed. */

@@ -11,7 +11,7 @@ import { entryFile } from '../../lib/process/entry-file.ts';
 import { run, systemEnv } from '../../lib/process/run.ts';
 import { addressCommand, gatewayOf, hostRange, lastAddress, testPodOf } from '../dataplane/host-state.ts';
 import { PATH_PROBE_PORTS } from '../dataplane/names.ts';
-import { errorOf, handshake } from './probe-attempts.ts';
+import { errorOf, handshake } from './path-probe/attempts.ts';
 import type { ProbeErrors, ProbeRequest, ProbeTargets } from './probe-pods-child.ts';
 
 export type { ProbeErrors, ProbeTargets };

@@ -9,7 +9,6 @@ import { hasExternalPodNetwork, hasOnlyOwnPlugin } from '../../../node/network/e
 import type { ClusterPaths } from '../../data-dir/paths.ts';
 import { isWorkerDir } from '../../data-dir/worker-dirs.ts';
 import { findInstallation } from '../../supervisor/installation.ts';
-import { podsDir } from '../teardown/runtime-dirs.ts';
 import { failed, passed } from './checks.ts';
 import { checkContainers } from './container-check.ts';
 import { checkDamage } from './damage-check.ts';
@@ -58,7 +57,7 @@ export function nodeChecks(node: CheckedNode): (withOutside: boolean) => Promise
     return `a pod sandbox started${hostNetwork ? ' in the host network; third-party CNI plugins were not tried' : ''}`;
   });
   const volumeDirs = writeTrial('volumes', paths.localVolumes, join(paths.agentDir, 'kubelet'));
-  const volumes = async () => (await checkMountedVolumes(podsDir(paths))) ?? volumeDirs();
+  const volumes = async () => (await checkMountedVolumes(join(paths.agentDir, 'kubelet', 'pods'))) ?? volumeDirs();
   const logs = writeTrial('logs', paths.podLogs, paths.logs);
   const pods = async () => {
     const runtime = await checkRuntime(paths, externalRuntime);

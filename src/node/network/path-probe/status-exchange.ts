@@ -3,7 +3,7 @@
 
 import { connect, type Socket } from 'node:net';
 import { PATH_PROBE_PORTS } from '../../dataplane/names.ts';
-import type { Endpoint } from '../probe-attempts.ts';
+import type { Endpoint } from './attempts.ts';
 
 export const LARGE_PACKETS_LOST = 'large packets are lost';
 export const INBOUND_BLOCKED = 'inbound connections are blocked';

@@ -1,8 +1,8 @@
 import { connect } from 'node:net';
 import { setTimeout } from 'node:timers/promises';
-import { slowdown } from '../../lib/async/patience.ts';
-import { isError } from '../../lib/errors/is-error.ts';
-import { messageOf } from '../../lib/errors/message-of.ts';
+import { slowdown } from '../../../lib/async/patience.ts';
+import { isError } from '../../../lib/errors/is-error.ts';
+import { messageOf } from '../../../lib/errors/message-of.ts';
 
 export interface Endpoint {
   readonly host: string;
