@@ -37,6 +37,30 @@ test.each([
   expect(await cluster.outcome('other')).toBe('a');
 });
 
+test.each([
+  ['cpu', '10m', '500m', { milliCpu: 600 }],
+  ['memory', '10Mi', '500Mi', { memory: 700 * 2 ** 20 }],
+])(
+  'scores count the %s that a shrinking container holds, even if an init container sets the total',
+  (name, to, from, nonZero) => {
+    const requesting = (amount: string) => ({ resources: { requests: { [name]: amount } } });
+    const initContainers = [
+      { name: 'init', ...requesting(from) },
+      { name: 'sidecar', restartPolicy: 'Always' as const },
+    ];
+    const pod = makePod({ spec: { initContainers, containers: [{ name: 'c', ...requesting(to) }] } });
+    const state = { ready: true, restartCount: 0, image: 'i', imageID: 'i', state: {}, lastState: {} };
+    const info = podInfo({
+      ...pod,
+      metadata: { ...pod.metadata, generation: 2 },
+      status: { ...pod.status, containerStatuses: [{ ...state, name: 'c', ...requesting(from) }] },
+    });
+    const effective = withEffectiveRequests(info);
+    expect(effective).toMatchObject({ requests: info.requests, nonZero });
+    expect(withEffectiveRequests(effective)).toBe(effective);
+  },
+);
+
 test('containers are matched to their statuses in linear time', () => {
   const readsWith = (count: number) => {
     const counter = new ReadCounter();

@@ -5,7 +5,7 @@
  */
 import type { Container, ContainerStatus, Pod, ResourceRequirements } from '../../../kube/api/core/v1.gen.ts';
 import { maxResources } from '../../../kube/api/helpers/pod-resources.ts';
-import { podRequests } from '../../../kube/api/helpers/resource-amounts.ts';
+import { podRequests, type Resources } from '../../../kube/api/helpers/resource-amounts.ts';
 import type { PodInfo } from './pod-info.ts';
 
 /** Only pods whose spec has changed need their status checked. Deletion also increments the generation. */
@@ -16,10 +16,13 @@ const mayBeResized = ({ metadata: { generation = 1, deletionTimestamp } }: Pod):
 export function withEffectiveRequests(info: PodInfo): PodInfo {
   if (!mayBeResized(info.pod)) return info;
   const pod = effective(info.pod);
-  const requests = podRequests(pod);
-  const isSame = requests.milliCpu === info.requests.milliCpu && requests.memory === info.requests.memory;
-  return isSame ? info : { ...info, requests, nonZero: podRequests(pod, true) };
+  const [requests, nonZero] = [podRequests(pod), podRequests(pod, true)];
+  // An init container's request can hide a resize from one total and not from the other.
+  return isSame(requests, info.requests) && isSame(nonZero, info.nonZero) ? info : { ...info, requests, nonZero };
 }
+
+/** Only CPU and memory can be resized. */
+const isSame = (a: Resources, b: Resources): boolean => a.milliCpu === b.milliCpu && a.memory === b.memory;
 
 /** Whether an update of a pod frees CPU or memory on its node. */
 export function isScaledDown(before: Pod, after: Pod): boolean {
