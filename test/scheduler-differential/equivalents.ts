@@ -42,7 +42,8 @@ export const equivalents = {
       Object.fromEntries(
         childKeys(amounts).map((name) => {
           const amount = valueAt(amounts, [name]);
-          return [name, quantityUnits(String(amount)) > quantityUnits(HUGE) ? HUGE : amount];
+          // The API server reads null as zero.
+          return [name, quantityUnits(String(amount ?? 0)) > quantityUnits(HUGE) ? HUGE : amount];
         }),
       ),
   },

@@ -83,8 +83,8 @@ const greaterThan = (value: string) => ({ preference: { matchExpressions: [{ ope
 /** Each value also has a near miss, which must reach the peer unchanged. */
 const replacements: Record<keyof typeof equivalents, readonly [given: object, sent: object]> = {
   overflow: [
-    { cpu: '100E', memory: '63Ti' },
-    { cpu: '64Ti', memory: '63Ti' },
+    { cpu: '100E', memory: '63Ti', 'ephemeral-storage': null, 'example.com/a': 1 },
+    { cpu: '64Ti', memory: '63Ti', 'ephemeral-storage': null, 'example.com/a': 1 },
   ],
   unparsedPreference: [
     [greaterThan('word'), greaterThan('-1'), greaterThan('8')],
