@@ -55,6 +55,11 @@ const examples: Record<keyof typeof known, Example> = {
     context: { peer: { asleep: [key] }, skiff: bound({ scores: { NodeAffinity: [0, 200] } }) },
     misses: [{ peer: { asleep: [] } }, { skiff: { decisions: [] } }],
   },
+  errorBackoff: {
+    values: ['fits', 'not woken', 'at once'],
+    context: { before: { 'pod a/p': 'False SchedulerError: running "DynamicResources" filter plugin' } },
+    misses: [{ before: { 'pod a/p': 'False Unschedulable: 0/2 nodes are available' } }, { before: {} }],
+  },
 };
 
 test.for(Object.entries(known))('the rule %s excuses its difference, and no near miss', ([name, { about, reason }]) => {

@@ -91,6 +91,11 @@ export const known = {
       return nominated.length > 0 ? nominated : feasible.filter((_, i) => totals[i] === Math.max(...totals));
     },
   },
+  errorBackoff: {
+    reason: 'after a SchedulerError, both schedulers wait out the backoff, but only the clock of the peer runs',
+    about: 'time to retry',
+    expects: ({ key }, { before }) => (before[`pod ${key}`]?.startsWith('False SchedulerError: ') ? ['not woken'] : []),
+  },
 } satisfies Record<string, Known>;
 
 export const ruleFor = (difference: Difference, context: Context): Known | undefined =>

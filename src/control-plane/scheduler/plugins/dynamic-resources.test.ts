@@ -134,6 +134,21 @@ test('a failing selector is reported and rejects all nodes', async () => {
   ]);
 });
 
+test('a pod whose allocation failed with an error is bound when its backoff ends', async () => {
+  const gpu = (name: string, numa: number) => ({ name, attributes: { numa: { int: numa } } });
+  await slice('a', gpu('gpu-0', 0), gpu('gpu-1', 1));
+  const requests = [{ name: 'r', exactly: { deviceClassName: 'gpu', allocationMode: 'All' as const } }];
+  await claim('mine', { devices: { requests, constraints: [{ matchAttribute: `${DRIVER}/numa` }] } });
+  await pod('p', withClaim('mine'));
+  expect((await cluster.get(pods, 'p')).status.conditions).toMatchObject([{ reason: 'SchedulerError' }]);
+  const body = { spec: { pool: { generation: 2 }, devices: [gpu('gpu-0', 0)] } };
+  await cluster.client.resource(resourceslices).patch('', 'a-gpus', { type: 'merge', body });
+  await cluster.advance(999);
+  expect(await nodeOf('p')).toBeUndefined();
+  await cluster.advance(1);
+  expect(await nodeOf('p')).toBe('a');
+});
+
 test('an unused claim whose devices are on the wrong node is reallocated', async () => {
   await slice('a', { name: 'gpu-0' });
   await claim('mine');
