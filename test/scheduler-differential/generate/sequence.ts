@@ -52,9 +52,10 @@ function* setUp(world: World): Steps {
   if (world.has('devices')) yield* setUpDevices(world);
 }
 
-const hostPortsOf = ({ containers = [], initContainers = [], hostNetwork }: Draft<Pod['spec']> = {}): string[] =>
-  [...containers, ...initContainers]
-    .flatMap(({ ports = [] }) => ports)
+/** A random field may be null. */
+const hostPortsOf = ({ containers = [], initContainers, hostNetwork }: Draft<Pod['spec']> = {}): string[] =>
+  [...containers, ...(initContainers ?? [])]
+    .flatMap(({ ports }) => ports ?? [])
     .flatMap(({ hostIP, protocol, hostPort, containerPort }) =>
       hostPort || hostNetwork ? `${hostIP || '0.0.0.0'} ${protocol || 'TCP'} ${hostPort || containerPort}` : [],
     );
@@ -89,9 +90,11 @@ function* createPod(
 
 /** Starts the pods that each step has bound, if start times matter, and usually ends the victims of a preemption. */
 function* withKubelet(world: World, steps: Steps): Steps {
+  // Victims without a start time tie, and kube-scheduler picks any of them. A random field may be a priority.
+  const mayPreempt = world.has('priorities') || world.has('randomFields');
   const next = () => {
     const all = world.mirror.list(pods);
-    const fresh = world.has('priorities') && all.find(({ spec, status }) => spec.nodeName && !status.startTime);
+    const fresh = mayPreempt && all.find(({ spec, status }) => spec.nodeName && !status.startTime);
     if (fresh) return startPod(world, fresh);
     const victim = all.find(({ status }) => status.conditions?.some(({ type }) => type === 'DisruptionTarget'));
     return victim && !world.chance.oneIn(3) ? { ...remove(pods, keyOf(victim)), title: 'victim ends' } : undefined;
