@@ -125,7 +125,10 @@ describe.skipIf(unmet(whyNoContainers(), whyNoKubectl(), whyNoProgram('haproxy')
     await server.sh('kubectl delete configmap -n kube-system skiff-dns; skiff backup create all.tar.gz');
     await server.sh('rm -rf /var/lib/skiff/volumes/pvc-*');
     expect(await status()).toMatch(/^✗ volumes +the directory of the PersistentVolume pvc-\S+ was deleted/);
-    expect(await server.sh('skiff restore all.tar.gz --missing --dry-run')).toContain('one-0');
+    // The application exits, and must not start again on an empty directory.
+    const explained = async () => (await server.attempt('sleep 3; skiff explain')).stdout;
+    await expect.poll(explained, { timeout: 90_000 }).toContain('VolumeLost');
+    expect(await server.sh('skiff restore all.tar.gz --missing --dry-run')).toContain('default/one');
     await server.sh('skiff restore all.tar.gz --missing');
     await expect.poll(status, { timeout: 120_000 }).not.toContain('✗');
   });

@@ -2,6 +2,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as v from 'valibot';
+import { isErrno } from '../../lib/errors/errno.ts';
 import { stateFile } from '../../lib/fs/state-file.ts';
 import { familyOfRange } from '../../lib/net/ip.ts';
 import { converted, listOf, strings } from '../../lib/validate.ts';
@@ -65,8 +66,18 @@ const recordFile = stateFile({
   onDamage: 'discard',
 });
 
-export const writeNetworkRecord = async (stateDir: string, record: NetworkRecord): Promise<void> =>
-  recordFile.write(join(stateDir, FILE), record);
+const claimOf = (record: NetworkRecord | undefined): string =>
+  JSON.stringify([record?.clusterCIDRs, record?.serviceCIDRs, record?.podCIDRs]);
+
+/** A full disk fails it only if the ranges are new. The rest is for `skiff status`, and must not keep an agent from starting. */
+export async function writeNetworkRecord(stateDir: string, record: NetworkRecord): Promise<void> {
+  const file = join(stateDir, FILE);
+  try {
+    recordFile.write(file, record);
+  } catch (error) {
+    if (!isErrno(error, 'ENOSPC') || claimOf(recordFile.read(file)) !== claimOf(record)) throw error;
+  }
+}
 
 /** Undefined also for a record from before a reboot: nothing it describes exists any more. */
 export const readNetworkRecord = async (stateDir: string): Promise<NetworkRecord | undefined> =>

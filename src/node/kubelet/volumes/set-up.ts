@@ -206,11 +206,13 @@ export class VolumeSetUp {
       await showInPodDirectory(request, persistent, published.path).catch(failed);
       return { ...published, group, unenforcedOptions };
     }
-    if (local && !(await stat(local.path).catch(() => undefined))) {
+    const requireLocalPath = async () => {
+      if (!local || (await stat(local.path).catch(() => undefined))) return;
       throw new Error(
         `MountVolume.NewMounter initialization failed for volume ${quote(name)} : path ${quote(given ?? local.path)} does not exist`,
       );
-    }
+    };
+    await requireLocalPath();
     const setUp =
       handle === undefined
         ? setUpHostVolume(request, spec, given)
@@ -226,7 +228,11 @@ export class VolumeSetUp {
       group,
       unenforcedOptions,
       relabel: local !== undefined || handle !== undefined,
-      reach,
+      // The runtime would create a deleted directory, and a restarted container would run on an empty volume.
+      async reach() {
+        await reach?.();
+        await requireLocalPath();
+      },
       isHidden,
     };
   }

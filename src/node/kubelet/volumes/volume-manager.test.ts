@@ -587,6 +587,14 @@ describe('a claim', () => {
     expect(await readdir(join(podsDir, 'disk'))).toEqual(['keep']);
   });
 
+  it('is not given to a restarted container once its directory is deleted', async () => {
+    await mkdir(join(podsDir, 'disk'));
+    await create({ local: { path: join(podsDir, 'disk') } });
+    const volumes = await mount(claimed);
+    await rm(join(podsDir, 'disk'), { recursive: true });
+    await expect(volumes.mountsFor('main', none)).rejects.toThrow(`path "${join(podsDir, 'disk')}" does not exist`);
+  });
+
   describe("in the pod's directory", () => {
     const disk = () => join(podsDir, 'disk');
     beforeEach(() => mkdir(disk()));

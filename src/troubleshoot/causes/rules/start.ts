@@ -22,6 +22,15 @@ export const START_REASONS =
   /^(CreateContainer(Config)?Error|RunContainerError|StartError|ContainerCannotRun|PostStartHookError)$/;
 
 const NON_ROOT_USER = 65532;
+const VOLUME_LOST = /\/pvc-[0-9a-f-]{36}" does not exist|there is no image in /;
+
+const volumeLost = (pod: Pod): [reason: string, cause: string, fix: Fix] => [
+  'VolumeLost',
+  `Node ${pod.spec.nodeName} lacks the data of a volume of the pod.`,
+  {
+    text: 'Mount the disk that has it. If the data is lost, "skiff restore --missing --dry-run" on a server shows what a backup can bring back.',
+  },
+];
 
 export const correctCommand = (template: Template, name: string): Fix =>
   template.rollBackOr(
@@ -49,6 +58,7 @@ export function startCause(pod: Pod, container: Container, message: string, clus
     evidence: [cluster.output(pod, message)],
     fix,
   });
+  if (VOLUME_LOST.test(message)) return found(...volumeLost(pod));
   if (/runAsNonRoot|non-root policy/.test(message)) {
     const why = /non-numeric/.test(message)
       ? "its image's user is a name, which cannot be checked"
@@ -276,10 +286,7 @@ export function setUpCause(pod: Pod, waiting: ContainerStatus | undefined, clust
       APPLY_MS,
     );
   }
-  if (/\/pvc-[0-9a-f-]{36}" does not exist|there is no image in /.test(message))
-    return found('VolumeLost', `Node ${pod.spec.nodeName} lacks the data of a volume of the pod.`, {
-      text: 'Mount the disk that has it. If the data is lost, "skiff restore --missing --dry-run" on a server shows what a backup can bring back.',
-    });
+  if (VOLUME_LOST.test(message)) return found(...volumeLost(pod));
   const held = heldVolume(message);
   if (held) return found(held.reason, held.cause, held.fix);
   if (/Multi-Attach/.test(message))
