@@ -1,16 +1,18 @@
-import fs from 'node:fs';
+import { symlinkSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { FakeHost, replace } from '../../../test/support/fake-host.ts';
+import { scratchDirectory } from '../../../test/support/';
 import { readNetworkRecord, writeNetworkRecord } from './record.ts';
 
-test('a full disk fails only a change of the ranges', async () => {
-  const dir = new FakeHost().paths.cniStateDir;
+test.runIf(process.platform === 'linux')('a full disk fails only a change of the ranges', async () => {
+  const dir = scratchDirectory();
   const record = { clusterCIDRs: ['10.244.0.0/16'], serviceCIDRs: ['10.96.0.0/16'], podCIDRs: [], disabled: [] };
+  const writeOnFullDisk = (podCIDRs: string[]) => {
+    symlinkSync('/dev/full', join(dir, `network.json.${process.pid}.new`));
+    return writeNetworkRecord(dir, { ...record, podCIDRs });
+  };
   await writeNetworkRecord(dir, { ...record, readyPeers: [] });
-  replace(fs, 'writeFileSync', () => {
-    throw Object.assign(new Error('no space left'), { code: 'ENOSPC' });
-  });
-  await writeNetworkRecord(dir, record);
-  await expect(writeNetworkRecord(dir, { ...record, podCIDRs: ['10.244.0.0/24'] })).rejects.toThrow('no space left');
+  await writeOnFullDisk([]);
+  await expect(writeOnFullDisk(['10.244.0.0/24'])).rejects.toThrow('ENOSPC');
   expect(await readNetworkRecord(dir)).toEqual({ ...record, readyPeers: [] });
 });
