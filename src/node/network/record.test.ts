@@ -1,11 +1,12 @@
-import { symlinkSync } from 'node:fs';
+import { mkdtempSync, rmSync, symlinkSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { expect, test } from 'vitest';
-import { scratchDirectory } from '../../../test/support/';
+import { expect, onTestFinished, test } from 'vitest';
 import { readNetworkRecord, writeNetworkRecord } from './record.ts';
 
 test.runIf(process.platform === 'linux')('a full disk fails only a change of the ranges', async () => {
-  const dir = scratchDirectory();
+  const dir = mkdtempSync(join(tmpdir(), 'skiff-record-'));
+  onTestFinished(() => rmSync(dir, { recursive: true }));
   const record = { clusterCIDRs: ['10.244.0.0/16'], serviceCIDRs: ['10.96.0.0/16'], podCIDRs: [], disabled: [] };
   const writeOnFullDisk = (podCIDRs: string[]) => {
     symlinkSync('/dev/full', join(dir, `network.json.${process.pid}.new`));
