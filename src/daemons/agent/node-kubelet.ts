@@ -61,7 +61,7 @@ export async function startNodeKubelet(
     });
   };
   const nodeInformer = agentNodes(informers);
-  const rootDir = join(paths.agentDir, 'kubelet');
+  const rootDir = paths.kubeletDir;
   const volumesLog = log.child({ component: 'volumes' });
   // An external runtime reads CDI specs only from the host's directories.
   const cdiDir = context.containerRuntimeEndpoint ? '/var/run/cdi' : cdiDirOf(paths.containerd.runDir);

@@ -1,5 +1,5 @@
 import { ConfigurationError } from '../../lib/errors/configuration-error.ts';
-import { IPV6_MIN_MTU } from '../../node/dataplane/mtu.ts';
+import { IPV4_MIN_MTU, IPV6_MIN_MTU } from '../../node/dataplane/mtu.ts';
 import type { PodRouting } from '../../node/network/exports.ts';
 
 /** The parts of a node's network that `--disable` turns off. It also takes add-ons, such as DNS. */
@@ -44,7 +44,6 @@ export const formatNetworkSettings = (settings: NetworkSettings): NetworkFlags =
 });
 
 const routingModes: readonly PodRouting[] = ['auto', 'vxlan', 'wireguard'];
-const IPV4_MIN_MTU = 576;
 /** The largest IP packet, less a tunnel's headers. */
 const MAX_MTU = 65_000;
 

@@ -46,7 +46,7 @@ export function findOwnership(paths: ClusterPaths): OwnershipRecord | undefined 
     return { ...emptyRecord(paths), preexisting, modes, ...(keptVolumes && { keptVolumes }) };
   }
   // "rm -rf" under a running cluster takes the record, but not the pods' mount points.
-  const isGutted = existsSync(paths.runDir) && existsSync(join(paths.agentDir, 'kubelet'));
+  const isGutted = existsSync(paths.runDir) && existsSync(paths.kubeletDir);
   if (!isGutted && !isLegacyDataDir(dataDir)) return undefined;
   const symlinked = paths.symlinked || (legacySpelling(dataDir) ?? dataDir) !== dataDir;
   const links = linksIn(scanDataDir(dataDir, () => true));

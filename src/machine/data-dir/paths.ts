@@ -76,6 +76,9 @@ export interface ClusterPaths {
   /** What it skips after a crash. */
   readonly quarantine: string;
   readonly agentDir: string;
+  /** The kubelet's root directory, and the pods' directories in it. */
+  readonly kubeletDir: string;
+  readonly podsDir: string;
   /** Where the kubelet takes requests to stop its pods. */
   readonly stopSocket: string;
   readonly podLogs: string;
@@ -137,6 +140,8 @@ export function clusterPaths(dataDirOption: string = defaultDataDir): ClusterPat
     crashMarker: join(dataDir, 'crash-marker'),
     quarantine: join(dataDir, 'quarantine.json'),
     agentDir,
+    kubeletDir: join(agentDir, 'kubelet'),
+    podsDir: join(agentDir, 'kubelet', 'pods'),
     stopSocket: join(runDir, 'stop.sock'),
     podLogs: join(agentDir, 'pod-logs'),
     containerLogLinks: join(agentDir, 'container-logs'),

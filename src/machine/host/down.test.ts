@@ -162,7 +162,7 @@ test("an agent's machine stops no server, and one without a record gets it befor
   writeLaunch(paths.dataDir, 'agent', { args: [], cwd: '/' });
   await host.start('server', 'agent');
   rmSync(join(paths.dataDir, ownershipFileName));
-  mkdirSync(join(paths.agentDir, 'kubelet'));
+  mkdirSync(paths.kubeletDir);
   expect([await stop(), readOwnership(paths.dataDir)?.clusterId]).toEqual([
     '> stop agent\nStopped; the data is kept. To start again: skiff up',
     paths.clusterId,

@@ -24,11 +24,12 @@ import { type ComponentState, componentState, removedNodeOf } from '../superviso
 import { checkApi, type WorkloadCheck } from './checks/api-checks.ts';
 import { checkBuildCopy } from './checks/build-check.ts';
 import { checkCertificates } from './checks/certificate-checks.ts';
-import { checkLoad, checkProcess, failed, passed } from './checks/checks.ts';
+import { checkProcess, failed, passed } from './checks/checks.ts';
 import { checkClock } from './checks/clock-checks.ts';
 import { checkDamage } from './checks/damage-check.ts';
 import { checkDisks } from './checks/disk-checks.ts';
 import { checkFirewall } from './checks/firewall-check.ts';
+import { checkLoad } from './checks/load-check.ts';
 import { checkLocalNode, checkWithoutAgent } from './checks/local-node.ts';
 import { checkHiddenHostDirs, checkMountPropagation } from './checks/mount-checks.ts';
 import { oneVerdictPerNode, sampleOf } from './checks/other-nodes.ts';
@@ -123,10 +124,8 @@ export async function status(dataDir: string, checkWorkloads: WorkloadCheck): Pr
     checkCertificates(paths, Date.now()),
     checkUserKubeconfigs(paths, Date.now()),
   ]);
-  return report('running', [
-    ...oneVerdictPerNode(checks.flat()),
-    ...checkLoad(slowdown(), performance.now() - startedAt),
-  ]);
+  const verdicts = oneVerdictPerNode(checks.flat());
+  return report('running', [...verdicts, ...checkLoad(slowdown(), performance.now() - startedAt, verdicts)]);
 }
 
 async function checkNode({ paths, launches }: Installation, { pid }: ComponentState): Promise<CheckResult[]> {

@@ -12,7 +12,7 @@ import { fileProblem } from '../../lib/fs/text-file.ts';
 /** The path of a kubeconfig file, or a context that is already loaded. */
 export type Kubeconfig = string | ClientConfig;
 
-type ConnectOptions = Pick<HttpClientOptions, 'skipManagedFields'>;
+type ConnectOptions = Pick<HttpClientOptions, 'skipManagedFields' | 'dialTimeoutMs'>;
 
 /** The server renews the certificates inside its kubeconfigs, and a scheduler or a forwarder may run for years. */
 function followKubeconfig(file: string): ClientConfig {
@@ -52,8 +52,9 @@ export async function withClient<T>(
   kubeconfig: Kubeconfig,
   work: (client: Client) => Promise<T>,
   timeoutMs = 5000,
+  options?: ConnectOptions,
 ): Promise<T> {
-  const client = connect(kubeconfig, 'skiff');
+  const client = connect(kubeconfig, 'skiff', undefined, options);
   try {
     return await untilAborted(work(client), AbortSignal.timeout(timeoutMs));
   } finally {
@@ -62,8 +63,11 @@ export async function withClient<T>(
 }
 
 /** `withClient` for a health check, whose time limit grows with the machine's load. */
-export const withPatientClient = <T>(
+export function withPatientClient<T>(
   kubeconfig: Kubeconfig,
   work: (client: Client) => Promise<T>,
   idleMs = 5000,
-): Promise<T> => withClient(kubeconfig, (client) => patiently(work(client), idleMs), idleMs * MAX_SLOWDOWN);
+): Promise<T> {
+  const limitMs = idleMs * MAX_SLOWDOWN;
+  return withClient(kubeconfig, (client) => patiently(work(client), idleMs), limitMs, { dialTimeoutMs: limitMs });
+}

@@ -1,6 +1,7 @@
 import { familyOf, familyOfRange } from '../../lib/net/ip.ts';
 import { type HostState, hasAddress, isDefaultRoute, isPodLinkName } from './host-state.ts';
 
+export const IPV4_MIN_MTU = 576;
 export const IPV6_MIN_MTU = 1280;
 
 /** An IPv6 header, UDP and WireGuard's own. A peer's endpoint may be of either family. */

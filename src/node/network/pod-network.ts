@@ -23,6 +23,7 @@ import { leasesDir, type NetworkPaths, type NetworkRecord, readNetworkRecord, wr
 import { planRouting, type Routing, routingConflict } from './routing.ts';
 import { Sysctls } from './sysctl.ts';
 import { planTunnel, readTunnelState, vxlanOverhead } from './vxlan.ts';
+import { wireguardNames } from './wireguard/names.ts';
 
 export interface PodNetworkOptions {
   readonly paths: NetworkPaths;
@@ -156,7 +157,7 @@ export class PodNetwork {
     const { nodeIPs, podRouting } = wanted;
     if (wanted.peers?.length && this.#families.includes('IPv4')) {
       await forwardFromUplinks(this.sysctls, host, nodeIPs);
-      for (const link of [this.#names.tunnel, this.#names.nodeBridge])
+      for (const link of [this.#names.tunnel, this.#names.nodeBridge, wireguardNames(this.#names).link])
         await this.#setLinkSysctl(link, 'forwarding', '1');
     }
     const peers = externalPodNetwork || (wanted.peers && podRouting === 'wireguard') ? [] : wanted.peers;

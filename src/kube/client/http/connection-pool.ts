@@ -30,6 +30,7 @@ export class ConnectionPool {
   readonly #config: ClientConfig;
   readonly #clock: Clock;
   readonly #fallbackServers: () => readonly string[];
+  readonly #timing: typeof DIAL;
   /** The value is the time of the last received data. */
   readonly #connections = new Map<Connection, number>();
   readonly #closed = new AbortController();
@@ -39,11 +40,18 @@ export class ConnectionPool {
   #lacksHttp2 = false;
   #http1: { readonly config: ClientConfig; readonly agent: Agent } | undefined;
 
-  constructor(config: ClientConfig, clock: Clock, fallbackServers: () => readonly string[] = () => []) {
+  constructor(
+    config: ClientConfig,
+    clock: Clock,
+    fallbackServers: () => readonly string[] = () => [],
+    dialTimeoutMs = DIAL.timeoutMs,
+  ) {
     this.#config = config;
     this.#clock = clock;
     this.#fallbackServers = fallbackServers;
     this.#preferred = config.server;
+    // The number of attempts stays the same, since each costs a slow server a handshake.
+    this.#timing = { ...DIAL, repeatMs: (DIAL.repeatMs * dialTimeoutMs) / DIAL.timeoutMs, timeoutMs: dialTimeoutMs };
   }
 
   /** Opens a stream. Throws when no connection can be made; the stream's 'error' reports later failures. */
@@ -121,7 +129,7 @@ export class ConnectionPool {
       if (!acceptUnready || connection.closed) throw new Error(`${server} is not ready`);
       return connection;
     };
-    return hedge(servers, attempt, { ...DIAL, clock: this.#clock, signal: this.#closed.signal });
+    return hedge(servers, attempt, { ...this.#timing, clock: this.#clock, signal: this.#closed.signal });
   }
 
   #add(connection: Connection): Connection {

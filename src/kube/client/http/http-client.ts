@@ -37,6 +37,8 @@ export interface HttpClientOptions {
   readonly impersonate?: string;
   /** URLs of the cluster's other API servers, used when the current one is unreachable or not ready. */
   readonly fallbackServers?: () => readonly string[];
+  /** The time limit for making a connection. */
+  readonly dialTimeoutMs?: number;
   /** Every response and watch event may come without `managedFields`. For a client that never reads them. */
   readonly skipManagedFields?: boolean;
   /** For metrics. */
@@ -48,7 +50,7 @@ const METADATA_LIST_ONLY = ';as=PartialObjectMetadataList;g=meta.k8s.io;v=v1';
 
 /** A Client over HTTP/2. Connects on first use and reconnects automatically. */
 export function createHttpClient(options: HttpClientOptions): Client {
-  const pool = new ConnectionPool(options.config, options.clock, options.fallbackServers);
+  const pool = new ConnectionPool(options.config, options.clock, options.fallbackServers, options.dialTimeoutMs);
   const transport = new Transport(pool, options.config, options.clock, options.impersonate, options.observe);
   const editJson = options.skipManagedFields ? skipManagedFields : undefined;
   const clientFor = (userAgent: string): Client => ({

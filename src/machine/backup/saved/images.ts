@@ -28,7 +28,7 @@ export interface LocalNode {
 /** By digest: a file, or the content. */
 export type Blobs = Map<string, string | Buffer>;
 
-const pullRecordsFile = ({ agentDir }: ClusterPaths) => join(agentDir, 'kubelet', PULL_RECORDS_FILE);
+const pullRecordsFile = ({ kubeletDir }: ClusterPaths) => join(kubeletDir, PULL_RECORDS_FILE);
 
 /** Adds the blobs of the node's images to `blobs`. */
 export async function describeNode({ name, index, paths }: LocalNode, blobs: Blobs): Promise<SavedNode> {
@@ -91,7 +91,7 @@ export async function unpackImages(
   }
   for (const { dir, images, pulls, paths } of targets) {
     // Keeps a private image from pods that could not pull it.
-    await mkdir(join(paths.agentDir, 'kubelet'), { recursive: true, mode: 0o700 });
+    await mkdir(paths.kubeletDir, { recursive: true, mode: 0o700 });
     if (pulls) replaceFile(pullRecordsFile(paths), pulls);
     replaceFile(join(dir, IMAGE_LIST), JSON.stringify({ images }));
   }

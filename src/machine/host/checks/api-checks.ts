@@ -80,7 +80,7 @@ export async function checkApi(
     ];
   };
   try {
-    await withPatientClient(kubeconfig, askReadiness);
+    await withPatientClient(kubeconfig, (client) => client.raw('/readyz'));
     const both = (client: Client) => Promise.all([checkNodes(client), patiently(objects(client), LIST_TIMEOUT_MS)]);
     return [
       passed(name, `ready at ${loadKubeconfig(kubeconfig).server}`),
@@ -125,11 +125,3 @@ async function countPods(client: Client, nodeName: string | undefined): Promise<
   } while (token);
   return passed('pods', `${running} running of ${total}`);
 }
-
-/** The client gives up a connection attempt after a fixed time, which a busy machine may exceed. */
-const askReadiness = (client: Client): Promise<unknown> =>
-  client
-    .raw('/readyz')
-    .catch((error: unknown) =>
-      /^no response from/.test(messageOf(error)) ? askReadiness(client) : Promise.reject(error),
-    );

@@ -13,8 +13,6 @@ const MIN_FREE_FRACTION = 0.05;
 /** Two missed renewals. The Ready condition follows only after the node monitor's grace period. */
 const MAX_LEASE_AGE_MS = 25_000;
 const MAX_LISTED_NODES = 10;
-const SLOW_CHECKS_MS = 5000;
-const SLOW_MACHINE = 4;
 
 export const passed = (name: string, message: string): CheckResult => ({ name, healthy: true, message });
 
@@ -96,13 +94,6 @@ export function checkNodeStatus(
     `refuses new pods under ${pressures.map(({ type }) => type).join(' and ')}`,
     'Free some of that resource on the node. By default, the condition ends five minutes after the shortage.',
   );
-}
-
-/** `slowdown` is the number of tasks for each CPU. */
-export function checkLoad(slowdown: number, tookMs: number): CheckResult[] {
-  if (slowdown < SLOW_MACHINE || tookMs < SLOW_CHECKS_MS) return [];
-  const message = `this machine is slow: at least ${Math.floor(slowdown)} tasks share each CPU, and the checks took ${Math.round(tookMs / 1000)} s`;
-  return [{ name: 'load', healthy: true, message, warning: 'Find the busy processes with "top".' }];
 }
 
 /** In a large cluster: a count, and the first failures. */

@@ -127,6 +127,7 @@ async function checkTraffic(
     clusterCIDR,
     tunnelled: tunnelledRanges(host, kernelNames(paths.clusterId).tunnel),
     mtu,
+    hasIPv6: clusterCIDRs.some((cidr) => familyOfRange(cidr) === 'IPv6'),
     vxlanPort: lastNetworkConfig(paths)['vxlan-port'],
   });
   const leftover = leftoverLinksDiagnosis(paths, clusterCIDR, usedRanges(host, kernelNames(paths.clusterId).device));

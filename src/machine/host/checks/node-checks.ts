@@ -1,6 +1,5 @@
 // The checks of a node. Its agent runs them, for `skiff status`, for `skiff up` and on a timer.
 
-import { join } from 'node:path';
 import { patiently } from '../../../lib/async/patience.ts';
 import type { CheckResult } from '../../../lib/check-result.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
@@ -56,8 +55,8 @@ export function nodeChecks(node: CheckedNode): (withOutside: boolean) => Promise
     if (!(await node.trySandbox(hostNetwork))) return 'not tried: the runtime has no pod yet, and may lack its image';
     return `a pod sandbox started${hostNetwork ? ' in the host network; third-party CNI plugins were not tried' : ''}`;
   });
-  const volumeDirs = writeTrial('volumes', paths.localVolumes, join(paths.agentDir, 'kubelet'));
-  const volumes = async () => (await checkMountedVolumes(join(paths.agentDir, 'kubelet', 'pods'))) ?? volumeDirs();
+  const volumeDirs = writeTrial('volumes', paths.localVolumes, paths.kubeletDir);
+  const volumes = async () => (await checkMountedVolumes(paths.podsDir)) ?? volumeDirs();
   const logs = writeTrial('logs', paths.podLogs, paths.logs);
   const pods = async () => {
     const runtime = await checkRuntime(paths, externalRuntime);

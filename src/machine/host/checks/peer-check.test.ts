@@ -37,3 +37,14 @@ test.each([
     )[0]?.message,
   ).toBe(`pods reach the pod network of 0, 1, 2, 3, 4${more} directly over IPv6`);
 });
+
+test.each([
+  [1450, true, '1280'],
+  [1280, true, undefined],
+  [1280, false, '1180'],
+  [600, false, '576'],
+  [576, false, undefined],
+])('for the MTU %i, with IPv6 %s, the advice is --pod-mtu %s', (mtu, hasIPv6, advice) => {
+  const [{ remedy }] = judgePeers(peers, [LARGE_PACKETS_LOST], { ...facts, mtu, hasIPv6 });
+  expect(/--pod-mtu (\d+)/.exec(remedy)?.[1]).toBe(advice);
+});

@@ -2,7 +2,7 @@
 import type { CheckResult } from '../../../lib/check-result.ts';
 import { familyOfRange } from '../../../lib/net/ip.ts';
 import { gatewayOf } from '../../../node/dataplane/host-state.ts';
-import { IPV6_MIN_MTU } from '../../../node/dataplane/mtu.ts';
+import { IPV4_MIN_MTU, IPV6_MIN_MTU } from '../../../node/dataplane/mtu.ts';
 import { PATH_PROBE_PORTS } from '../../../node/dataplane/names.ts';
 import { INBOUND_BLOCKED, isInCluster, LARGE_PACKETS_LOST, type NetworkRecord } from '../../../node/network/exports.ts';
 
@@ -35,6 +35,8 @@ interface PathFacts {
   readonly vxlanPort: string;
   /** Of new pods. */
   readonly mtu?: number;
+  /** Of the cluster, whose pods have one MTU for both families. */
+  readonly hasIPv6: boolean;
 }
 
 const OUTCOMES: Readonly<Record<string, 'reached' | 'refused' | 'narrow' | 'blocked'>> = {
@@ -48,7 +50,7 @@ const OUTCOMES: Readonly<Record<string, 'reached' | 'refused' | 'narrow' | 'bloc
 export function judgePeers(
   peers: readonly PeerTarget[],
   errors: readonly string[],
-  { clusterCIDR, tunnelled, vxlanPort, mtu = 1500 }: PathFacts,
+  { clusterCIDR, tunnelled, vxlanPort, mtu = 1500, hasIPv6 }: PathFacts,
 ): CheckResult[] {
   if (peers.length === 0) return [];
   const name = 'between nodes';
@@ -70,9 +72,9 @@ export function judgePeers(
   }
   if (narrow) {
     const message = `large packets from ${namesOf(narrow)} do not reach this node's pods${over}, whose MTU is ${mtu}`;
-    // IPv6 needs 1280.
-    const lower = over || mtu > IPV6_MIN_MTU ? IPV6_MIN_MTU : mtu - 100;
-    const remedy = `Raise the MTU of the network between the machines. Or lower that of pods, on a server: skiff up --pod-mtu ${lower}`;
+    const lower = hasIPv6 || mtu > IPV6_MIN_MTU ? IPV6_MIN_MTU : Math.max(mtu - 100, IPV4_MIN_MTU);
+    const orLower = lower < mtu ? ` Or lower that of pods, on a server: skiff up --pod-mtu ${lower}` : '';
+    const remedy = `Raise the MTU of the network between the machines.${orLower}`;
     return [{ name, healthy: false, message, remedy }];
   }
   if (refused) {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { checkDisk, checkLoad, checkProcess, failed, formatStatus, passed } from './checks.ts';
+import { checkDisk, checkProcess, failed, formatStatus, passed } from './checks.ts';
 import { rootCauses, rootCausesFirst } from './root-causes.ts';
 
 const fails = (name: string, message = 'fails') => failed(name, message, `Mend ${name}.`);
@@ -52,10 +52,3 @@ test.each([
       .join(', '),
   ).toBe(names),
 );
-
-test('a slow machine is healthy, and is mentioned only if the checks were slow', () => {
-  expect([checkLoad(20, 1000), checkLoad(1, 60_000)]).toEqual([[], []]);
-  expect(checkLoad(20.5, 9000)).toMatchObject([
-    { healthy: true, message: expect.stringMatching(/slow: at least 20 .* 9 s/) },
-  ]);
-});

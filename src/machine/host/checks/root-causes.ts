@@ -2,6 +2,8 @@
 
 import type { CheckResult, FailedCheck } from '../../../lib/check-result.ts';
 
+export const TIMED_OUT = /timed out|due to timeout|no response from/;
+
 /**
  * Patterns for "NAME: MESSAGE" of a cause and of its direct consequences, the deepest cause first. A pair belongs here only if
  * the consequence cannot work while the cause lasts, since its remedy is not shown.
@@ -20,6 +22,7 @@ const EFFECTS: readonly (readonly [cause: RegExp, consequences?: RegExp])[] = [
   [/^files:/, /^cluster:|^(node \S+: )?(agent: (not running|restarting)|(kubelet|runtime|sandbox):)/],
   [/^clock:/, /^(certificates|kubeconfig):|certificate (has expired|is not yet valid)/],
   [/^certificates:/, /certificate (has expired|is not yet valid)/],
+  [/^load:/, TIMED_OUT],
   [/^server: (not running|restarting|process)/, /^(control plane|registry):/],
   [/^etcd: (?!member )/, /^(control plane|writes):/],
   // A retired machine.

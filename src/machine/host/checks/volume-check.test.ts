@@ -1,5 +1,7 @@
+import fs from 'node:fs/promises';
+import { syncBuiltinESMExports } from 'node:module';
 import { expect, test } from 'vitest';
-import { FakeHost } from '../../../../test/support/fake-host.ts';
+import { FakeHost, replace } from '../../../../test/support/fake-host.ts';
 import { checkMountedVolumes } from './volume-check.ts';
 
 const SIZED = 'sized-0f0e0d0c-1111-2222-3333-444444444444';
@@ -28,4 +30,14 @@ test.each([
   const table = `1 0 8:1 / / rw - ext4 /dev/a rw\n2 1 8:1 ${root} /pods/a/volumes/${kind}/pvc-1 rw - ext4 /dev/a rw`;
   new FakeHost().write('/proc/self/mountinfo', table);
   expect((await checkMountedVolumes('/pods'))?.message).toEqual(message);
+});
+
+test.each([
+  ['EIO', false],
+  ['ENOENT', undefined],
+])('a sized volume whose calls fail with %s is healthy: %s', async (code, healthy) => {
+  new FakeHost().write('/proc/self/mountinfo', `2 1 7:0 / /pods/a/volumes/b/${SIZED} rw - xfs /dev/loop0 rw`);
+  replace(fs, 'stat', () => Promise.reject(Object.assign(new Error(code), { code })));
+  syncBuiltinESMExports();
+  expect((await checkMountedVolumes('/pods'))?.healthy).toBe(healthy);
 });

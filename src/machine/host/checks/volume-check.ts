@@ -32,13 +32,13 @@ export async function checkMountedVolumes(podsDir: string): Promise<CheckResult 
       return failed(
         'volumes',
         `the directory of the PersistentVolume ${name} was deleted while a pod uses it`,
-        'This shows on a server what a backup can bring back: skiff restore --missing --dry-run',
+        'On a server, this shows what the backups can bring back; add the file of one that is elsewhere: skiff restore --missing --dry-run',
       );
     if (SIZED_NAME.test(name) && (await hasFailed(mount)))
       return failed(
         'volumes',
         `the file system of the volume ${name} is read-only or has shut down`,
-        `Look for disk errors in "dmesg". Then delete all pods that use it, so that it is checked and mounted again. This names its claim: ${LIST_CLAIMS}`,
+        `Look for disk errors in "dmesg". It is checked and mounted again once all pods that use it are deleted. They lose their emptyDir volumes, and one without a controller does not come back. This names its claim: ${LIST_CLAIMS}`,
       );
   }
   return undefined;

@@ -6,7 +6,7 @@ import type { ContainerMount } from '../../../node/kubelet/volumes/types.ts';
 import { writeFiles } from '../../data-dir/files.testing.ts';
 import { markerOf } from '../../data-dir/mount-points.ts';
 import { systemDataDir } from '../../data-dir/paths.ts';
-import { kubeletDirOf, type NodeKind } from './standard-paths.ts';
+import type { NodeKind } from './standard-paths.ts';
 
 const OWN_LIB = '/var/lib/b/host-paths/first-node';
 const DISK = '2 1 8:2 / /mnt/disk rw - ext4 /dev/b rw';
@@ -51,7 +51,7 @@ test("a volume gets the node's own directory, or the host's if that has one", as
   ]).toEqual([{ root: paths.podLogs, rest: 'a' }, { root: OWN_LIB, rest: 'new' }, undefined]);
   expect(
     ['/var/log/pods', '/var/log', '/mnt', `${OWN_LIB}/kubelet`].map((entry) => volumes.entryWithOwnMounts(entry)),
-  ).toEqual([paths.podLogs, '/var/log', undefined, kubeletDirOf(paths)]);
+  ).toEqual([paths.podLogs, '/var/log', undefined, paths.kubeletDir]);
 });
 
 test("the default cluster records what it creates in the host's /var/lib", async () => {
@@ -160,10 +160,10 @@ test("the runtime gets the node's name for a path, and a bind mount of what only
     '4 3 8:1 /var/lib /var/lib/.host rw - ext4 /dev/a rw',
   );
   expect([await locate('/mnt/disk/a'), await steps()]).toEqual(['/run/spare/a', 'node --rbind /mnt/disk /run/spare']);
-  expect([await name('/var/lib/apt'), await name('/var/lib/calico'), await name(kubeletDirOf(paths), both)]).toEqual([
+  expect([await name('/var/lib/apt'), await name('/var/lib/calico'), await name(paths.kubeletDir, both)]).toEqual([
     ['/var/lib/apt', ''],
     ['/var/lib/.host/calico', ''],
-    [kubeletDirOf(paths), ''],
+    [paths.kubeletDir, ''],
   ]);
   expect([await name(OWN_LIB), await name(OWN_LIB, both)]).toEqual([
     ['/var/lib', ''],

@@ -19,15 +19,7 @@ import { type NodeNamespace, runSteps } from './namespace.ts';
 import { mountFirstProcess, mountStandardDirs } from './node-mounts.ts';
 import { bindPinned, isFixed, isKernels, type MountView, makeMountPoint, resolveIn } from './pinned-path.ts';
 import { type PrivateDirs, recordCreation } from './private-dirs.ts';
-import {
-  CDI_DIR,
-  claimStandardDir,
-  kubeletDirOf,
-  NESTED,
-  NETNS_DIR,
-  PLUGIN_STATE,
-  RUNTIME_DIR,
-} from './standard-paths.ts';
+import { CDI_DIR, claimStandardDir, NESTED, NETNS_DIR, PLUGIN_STATE, RUNTIME_DIR } from './standard-paths.ts';
 
 const FIRST_PROCESS = '/proc/1';
 const MAX_REDIRECTS = 8;
@@ -103,7 +95,7 @@ export class HostPaths implements NodePaths {
 
   async forRuntime(mount: ContainerMount, covered: readonly string[], spare: string): Promise<ContainerMount> {
     const { namespace, paths, privateDirs } = this.#options;
-    if (!namespace || isWithin(kubeletDirOf(paths), mount.hostPath)) return mount;
+    if (!namespace || isWithin(paths.kubeletDir, mount.hostPath)) return mount;
     if (this.#isOwn(mount.hostPath))
       return this.#ownMount(namespace, { ...mount, hostPath: this.#asPodsSeeIt(mount.hostPath) }, covered);
     const real = await canonicalPath(mount.hostPath);
@@ -135,7 +127,7 @@ export class HostPaths implements NodePaths {
     const view: MountView = isOnNode ? await namespace.pid() : 'self';
     const real = await resolveIn(view, path);
     check(real);
-    const trusted = [kubeletDirOf(paths), paths.localVolumes, paths.containerd.runDir, STANDARD_ROOT, RUNTIME_DIR];
+    const trusted = [paths.kubeletDir, paths.localVolumes, paths.containerd.runDir, STANDARD_ROOT, RUNTIME_DIR];
     if (!isFixed(real, trusted) && !Object.values(aliases).includes(real)) {
       await bindPinned(view, real, use);
       return use.target;

@@ -21,7 +21,6 @@ import { signOfOtherKubelet, withdrawPublished } from './published.ts';
 import {
   claimStandardDir,
   clusterOf,
-  kubeletDirOf,
   NETNS_DIR,
   type NodeKind,
   RUNTIME_DIR,
@@ -54,7 +53,7 @@ export async function prepareNamespace(paths: ClusterPaths, kind: NodeKind): Pro
       unshared.map((point) => ['--make-shared', '', point]),
     );
   }
-  const peers = [kubeletDirOf(paths), netnsDirOf(paths.containerd.runDir)].map(resolveSymlinks);
+  const peers = [paths.kubeletDir, netnsDirOf(paths.containerd.runDir)].map(resolveSymlinks);
   for (const dir of [...peers, SHIM_SOCKETS]) makeDirectorySync(dir, 0o711);
   for (const dir of peers) await ensureSharedMount(dir, join(paths.runDir, 'moving'));
   writeFileSync(shimMarkerOf(paths), '');

@@ -45,8 +45,6 @@ export const PLUGIN_STATE = [
 export const clusterOf = (paths: ClusterPaths): ClusterPaths =>
   isWorkerDir(paths.dataDir) ? clusterPaths(dirname(dirname(paths.dataDir))) : paths;
 
-export const kubeletDirOf = ({ agentDir }: ClusterPaths): string => join(agentDir, 'kubelet');
-
 /** A pod has installed a network in the node's directories, as before a hand-over, and the host has none of its own. */
 function hasInstalledNetwork({ cniConfDir }: ClusterPaths): boolean {
   if ([...readCniConfigs(cniConfDir).keys()].every((name) => name.startsWith('10-skiff.'))) return false;
@@ -76,7 +74,7 @@ function pluginState(paths: ClusterPaths, kind: NodeKind, hasPrivateDirs: boolea
 export function standardPaths(paths: ClusterPaths, kind: NodeKind, hasPrivateDirs: boolean): PathAliases {
   const { dir, runDir } = paths.containerd;
   return {
-    [STANDARD_ROOT]: kubeletDirOf(paths),
+    [STANDARD_ROOT]: paths.kubeletDir,
     [STANDARD_LOG_DIR]: paths.podLogs,
     [LOG_LINKS_DIR]: paths.containerLogLinks,
     ...(kind.externalRuntime

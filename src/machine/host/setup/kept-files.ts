@@ -62,10 +62,10 @@ export const keptFiles = (paths: ClusterPaths, component: Component): KeptFile[]
 ];
 
 /** The sockets, mount points and watched directories that only a start of the agent makes. */
-export const madeByAgentStart = ({ stopSocket, containerd, cniBinDir, agentDir }: ClusterPaths): string[] => [
+export const madeByAgentStart = ({ stopSocket, containerd, cniBinDir, kubeletDir }: ClusterPaths): string[] => [
   stopSocket,
   namespaceMarkOf(containerd.runDir),
   cniBinDir,
-  join(agentDir, 'kubelet', 'plugins_registry'),
-  join(agentDir, 'kubelet', 'pod-resources', 'kubelet.sock'),
+  join(kubeletDir, 'plugins_registry'),
+  join(kubeletDir, 'pod-resources', 'kubelet.sock'),
 ];

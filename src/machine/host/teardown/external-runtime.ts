@@ -10,7 +10,6 @@ import { connectRuntime, drainRuntime, podLogDir, type RuntimePod } from '../../
 import { hasExternalPodNetwork } from '../../../node/network/exports.ts';
 import { readIfPresent } from '../../data-dir/files.ts';
 import type { ClusterPaths } from '../../data-dir/paths.ts';
-import { podsDir } from './runtime-dirs.ts';
 
 const NETWORK_POLLS = 50;
 const POLL_MS = 100;
@@ -49,7 +48,7 @@ export async function drainExternalRuntime(
     for (let i = 0; isOwnNetwork && i < NETWORK_POLLS && !(await hasNetwork()); i++) await pollClock.sleep(POLL_MS);
     await drainRuntime(runtime.cri, realClock, graceSeconds, log, {
       isOwn: (pod) => isOwnPod(paths, pod),
-      podsDir: podsDir(paths),
+      podsDir: paths.podsDir,
     });
   } finally {
     runtime.close();

@@ -11,7 +11,7 @@ import { createLogger } from '../../../lib/log.ts';
 import { killAll } from '../../../lib/process/kill-all.ts';
 import { run } from '../../../lib/process/run.ts';
 import { recordedContainerd, runtimeProcesses } from '../../../node/container-runtime/containerd/processes.ts';
-import { REPAIR_ADVICE } from '../../../node/container-runtime/containerd/start-failure.ts';
+import { withoutRepairAdvice } from '../../../node/container-runtime/containerd/start-failure.ts';
 import { CriClient } from '../../../node/container-runtime/cri/client.ts';
 import { kernelNames } from '../../../node/dataplane/names.ts';
 import { criReady, drainRuntime, restoreInhibitDelay } from '../../../node/kubelet/exports.ts';
@@ -35,7 +35,6 @@ import { removeNodePaths } from '../node-paths/node-mounts.ts';
 import { drainExternalRuntime } from './external-runtime.ts';
 import { hasOwnContainerd, startOwnContainerd } from './own-containerd.ts';
 import { thawVolumes, unmountPodVolumes } from './pod-mounts.ts';
-import { podsDir } from './runtime-dirs.ts';
 
 /** Between SIGTERM and SIGKILL for containers that `stopPodsThen` has not stopped, as when a cluster is deleted. */
 const GRACE_SECONDS = 5;
@@ -108,7 +107,7 @@ async function stopContainers(paths: ClusterPaths): Promise<void> {
     try {
       // containerd accepts connections before it has recovered its containers.
       const drained = criReady(cri, realClock).then(() =>
-        drainRuntime(cri, realClock, GRACE_SECONDS, log, { podsDir: podsDir(paths) }),
+        drainRuntime(cri, realClock, GRACE_SECONDS, log, { podsDir: paths.podsDir }),
       );
       await untilAborted(drained, AbortSignal.timeout(DRAIN_TIMEOUT_MS));
     } finally {
@@ -116,10 +115,7 @@ async function stopContainers(paths: ClusterPaths): Promise<void> {
       await containerd.stop();
     }
   } catch (error) {
-    // Without the advice to repair, since this may be the repair.
-    console.error(
-      `Warning: containerd did not stop the containers, killing them: ${messageOf(error).replace(REPAIR_ADVICE, '')}`,
-    );
+    console.error(`Warning: containerd did not stop the containers, killing them: ${withoutRepairAdvice(error)}`);
     const daemon = recordedContainerd(join(runDir, 'containerd.pid'), join(dir, 'config.toml'));
     if (daemon !== undefined) killAll([daemon]);
   }

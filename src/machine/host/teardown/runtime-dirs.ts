@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { dirname } from 'node:path';
 import { dropInDirOf } from '../../../node/container-runtime/containerd/containerd.ts';
 import { standardCniDirs } from '../../../node/network/exports.ts';
 import { type ClusterPaths, clusterPaths } from '../../data-dir/paths.ts';
@@ -7,9 +7,6 @@ import { isWorkerDir } from '../../data-dir/worker-dirs.ts';
 import { findCniBinDir } from '../checks/preflight.ts';
 import { cniExecDir } from '../node-paths/cni-plugins.ts';
 import { hasOwnCniDirs } from '../node-paths/standard-paths.ts';
-
-export const kubeletDir = ({ agentDir }: ClusterPaths): string => join(agentDir, 'kubelet');
-export const podsDir = (node: ClusterPaths): string => join(kubeletDir(node), 'pods');
 
 /** The directories of the node's containerd, for the agent and for `skiff down`. */
 export function runtimeDirs(paths: ClusterPaths, externalPodNetwork: boolean) {

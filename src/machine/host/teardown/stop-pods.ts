@@ -1,7 +1,6 @@
 import { realClock as clock } from '../../../lib/async/clock.ts';
-import { messageOf } from '../../../lib/errors/message-of.ts';
 import type { Progress } from '../../../lib/progress.ts';
-import { REPAIR_ADVICE } from '../../../node/container-runtime/containerd/start-failure.ts';
+import { withoutRepairAdvice } from '../../../node/container-runtime/containerd/start-failure.ts';
 import { type PausedPods, type PodToStop, stopInOrder } from '../../../node/kubelet/exports.ts';
 import { agentlessPods } from './agentless-pods.ts';
 import { PodStopError, pauseKubelet } from './kubelet-stop.ts';
@@ -28,8 +27,7 @@ export async function stopPodsThen(
   const paused = await Promise.all(
     nodes.map((node) =>
       pauseNode(node).catch((error: unknown): PausedPods => {
-        // This may be the repair.
-        const cause = messageOf(error).replace(REPAIR_ADVICE, '');
+        const cause = withoutRepairAdvice(error);
         progress.say(`Warning: cannot stop the pods of ${node.name || 'this node'} gracefully: ${cause}`);
         return { pods: [], resume() {} };
       }),

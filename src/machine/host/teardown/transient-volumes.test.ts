@@ -17,7 +17,6 @@ import { replace } from '../../../../test/support/fake-host.ts';
 import { fakeNode } from '../../../../test/support/fake-node.ts';
 import { storedPod } from '../../../../test/support/pods.ts';
 import { labels } from '../../../node/container-runtime/cri/labels.ts';
-import { podsDir } from './runtime-dirs.ts';
 import { TransientVolumes } from './transient-volumes.ts';
 
 const podWith = (uid: string) =>
@@ -83,7 +82,7 @@ function withImageVolume() {
   const volumes = join(paths.containerd.dir, 'root/io.containerd.grpc.v1.cri/containers/c1/volumes');
   const volume = { container: 'db', target: '/db', path: join(volumes, 'x') };
   const [node, destination] = [new TransientVolumes(paths.dataDir), join(host.dir, 'claim')];
-  for (const dir of [podsDir(paths), destination, volumes]) mkdirSync(dir, { recursive: true });
+  for (const dir of [paths.podsDir, destination, volumes]) mkdirSync(dir, { recursive: true });
   expect(node.hasImageVolumes()).toBe(false);
   host.write(join(volume.path, 'rows'));
   answers.push([

@@ -13,7 +13,6 @@ import { podUid, volumeDir } from '../../../node/kubelet/exports.ts';
 import { type ClusterPaths, clusterPaths } from '../../data-dir/paths.ts';
 import { findInstallation } from '../../supervisor/installation.ts';
 import { workersOf } from '../nodes/topology.ts';
-import { kubeletDir, podsDir } from './runtime-dirs.ts';
 
 interface Volume {
   readonly container: string;
@@ -51,7 +50,7 @@ export class TransientVolumes {
     for (const { name: container, volumeMounts = [] } of pod.spec.containers)
       for (const { name, mountPath: target } of volumeMounts)
         if (emptyDirs.has(name))
-          volumes.push({ container, target, path: volumeDir(podsDir(node), pod, 'empty-dir', name) });
+          volumes.push({ container, target, path: volumeDir(node.podsDir, pod, 'empty-dir', name) });
     for (const { name } of pod.spec.containers) volumes.push(...(await imageVolumes(node, pod, name)));
     return volumes.filter(({ path }) => existsSync(path));
   }
@@ -66,7 +65,7 @@ export class TransientVolumes {
       if (!isErrno(error, 'EXDEV')) throw error;
     }
     const [node, { id, isRunning }] = [this.#nodeOf(pod), statusOf(pod, container)];
-    if (node && (await renameAcrossBindMount(kubeletDir(node), path, destination))) return true;
+    if (node && (await renameAcrossBindMount(node.kubeletDir, path, destination))) return true;
     // Pause the container and leave it paused, or the copy would miss later writes. Deleting its pod kills it.
     const task = async (action: string) => node && id && isRunning && ctr(node, 'tasks', action, id);
     await task('pause').catch((error: unknown) => {
@@ -126,7 +125,7 @@ export class TransientVolumes {
 
   #nodes(): ClusterPaths[] {
     const paths = clusterPaths(this.#dataDir);
-    if (!existsSync(podsDir(paths))) return [];
+    if (!existsSync(paths.podsDir)) return [];
     return [paths, ...workersOf(paths, findInstallation(paths)?.settings).map((worker) => worker.paths)];
   }
 
@@ -134,7 +133,7 @@ export class TransientVolumes {
     const ids = pod.spec.containers.flatMap(({ name }) => statusOf(pod, name).id ?? []);
     // A finished pod's kubelet directory is gone, but its containers' directories remain.
     return this.#nodes().find(
-      (node) => existsSync(join(podsDir(node), podUid(pod))) || ids.some((id) => existsSync(containerDir(node, id))),
+      (node) => existsSync(join(node.podsDir, podUid(pod))) || ids.some((id) => existsSync(containerDir(node, id))),
     );
   }
 }
