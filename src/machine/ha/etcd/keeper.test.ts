@@ -17,12 +17,19 @@ import { REPLACES_KEY } from './survey.ts';
 
 const FLAGS = { advertiseAddress: '127.0.0.1', clusterCidr: '10.244.0.0/16' };
 
+function stopAfterTwoRounds(keeper: EtcdKeeper) {
+  const { sleep } = realClock;
+  let rounds = 0;
+  replace(realClock, 'sleep', async () => {
+    if (++rounds < 2) return;
+    replace(realClock, 'sleep', sleep);
+    await keeper.stop();
+  });
+}
+
 async function runTwice(paths: ClusterPaths, flags: KeeperFlags = FLAGS) {
   const keeper = await EtcdKeeper.start(paths, flags, warningsTo(expect.unreachable));
-  using _ = vi
-    .spyOn(realClock, 'sleep')
-    .mockResolvedValueOnce()
-    .mockImplementation(async () => keeper.stop());
+  stopAfterTwoRounds(keeper);
   await keeper.run();
 }
 
@@ -61,10 +68,7 @@ test('a failure to follow a CA rotation is logged once, and the keeper goes on',
     asked.push(key);
     throw new Error('unavailable');
   });
-  using _ = vi
-    .spyOn(realClock, 'sleep')
-    .mockResolvedValueOnce()
-    .mockImplementation(async () => keeper.stop());
+  stopAfterTwoRounds(keeper);
   await keeper.run();
   expect([asked.length, warn.mock.calls.length]).toEqual([2, 1]);
 });
