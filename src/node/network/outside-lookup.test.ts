@@ -26,3 +26,10 @@ test.each([
   expect(await outsideLookupError(20_000, `127.0.0.1:${server.address().port}`)).toBe(error);
   expect(names).toEqual(['a.root-servers.net']);
 });
+
+test('a resolver that does not answer gives the error "ETIMEOUT"', async () => {
+  const server = createSocket('udp4');
+  await once(server.bind(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => void server.close());
+  expect(await outsideLookupError(10, `127.0.0.1:${server.address().port}`)).toBe('ETIMEOUT');
+});
