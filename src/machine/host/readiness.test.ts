@@ -1,10 +1,11 @@
-import { mkdirSync } from 'node:fs';
+import { appendFileSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { FakeHost } from '../../../test/support/fake-host.ts';
 import { nodeMachine } from '../../../test/support/fake-node.ts';
 import { nodes } from '../../kube/api/core/v1.gen.ts';
 import { savedImagesDir } from '../../node/container-runtime/images/saved-format.ts';
+import { logFile } from '../data-dir/log-files.ts';
 import { recordProcess } from '../supervisor/process.ts';
 import { waitFor, waitUntilReady } from './readiness.ts';
 
@@ -49,4 +50,22 @@ test('a node needs a fresh Lease, and a pod network only if that is its own', as
     '',
     expect.stringContaining('runtime is down'),
   ]);
+});
+
+test("a process that was running already is not blamed for an earlier one's fatal error", async () => {
+  const host = new FakeHost();
+  await host.start('agent');
+  appendFileSync(logFile(host.paths, 'agent'), '{"level":60,"msg":"fatal"}\n{"level":30,"msg":"the latest"}\n');
+  const target = { paths: host.paths, component: 'agent', logs: 'logs' };
+  const wait = (time: number) =>
+    host.log.of(
+      waitFor(
+        target,
+        { time, logSize: 0 },
+        async () => 'slow',
+        () => {},
+      ),
+    );
+  expect(await wait(0)).toMatch(/Last message: .*the latest/);
+  expect(await wait(1)).toMatch(/Last message: .*fatal/);
 });

@@ -31,12 +31,15 @@ end() {
   echo "skiff: killed the $name, $2" >&3
   exit
 }
-answered=1 marked=$running
+answered=1 marked=$running since=-$stall_limit
 while sample; do
   if [ -n "$answered" ]; then
+    # A busy process is asked each second, so that short stalls are seen.
+    pause=$period
+    [ $((cpu - since)) -lt "$stall_limit" ] || pause=1
     answered='' since=$cpu blocked=0 stopped=0
     mark "$running"
-    echo && sleep "$period" >&2 || exit
+    echo && sleep "$pause" >&2 || exit
     continue
   fi
   if [ "$state" = S ] && all_sleep; then blocked=$((blocked + 1)); fi

@@ -16,8 +16,8 @@ export const HANG_SECONDS = 20;
 /** A process that has run this long counts as recovered. */
 export const RECOVERY_MS = 600_000;
 const RESTART_MS = 10_000;
-/** The crash guard must see short stalls too. */
-const PERIOD_SECONDS = { server: 1, agent: 15 };
+/** Of an idle process. Each period starts a program; the server's is short because the crash guard must see stalls. */
+const PERIOD_SECONDS = { server: 2, agent: 15 };
 
 export interface WatchdogOptions {
   readonly component: Component;
