@@ -21,6 +21,8 @@ import {
 import { deleteFlows, type startProxy } from '../../node/proxy/exports.ts';
 import type { followNodeIPs } from './node-addresses.ts';
 
+const RECORD_RETRY_MS = 10_000;
+
 export interface NetworkLoopsOptions {
   readonly nodeName: string;
   readonly names: KernelNames;
@@ -158,6 +160,7 @@ export class NetworkLoops {
         this.#options.log.warn(`VXLAN cannot replace direct routes that fail: ${podNetwork.standbyFailure}`);
       if (isEncrypted) await wireguard.route(podNetwork);
       this.#routingFailed = false;
+      if (!podNetwork.isRecorded) this.routing.trigger(RECORD_RETRY_MS);
     } catch (error) {
       const node = { apiVersion: 'v1', kind: 'Node', name: nodeName, uid: nodeName };
       // A single failure is normal: a pod's link can disappear during the sync.

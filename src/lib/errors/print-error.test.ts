@@ -14,3 +14,9 @@ test('prints the stack trace only with SKIFF_DEBUG', () => {
   printError(error, 'ERROR');
   expect(print.mock.calls.flat()).toEqual(['skiff: broken', 'ERROR: broken', error.stack]);
 });
+
+test('a full disk gets a remedy, and the limit of inotify does not', () => {
+  using print = vi.spyOn(console, 'error').mockImplementation(() => {});
+  for (const message of ['file watchers', 'write']) printError(Object.assign(new Error(message), { code: 'ENOSPC' }));
+  expect(print.mock.calls.flat()).toEqual(['skiff: file watchers', 'skiff: write', expect.stringContaining('df -h')]);
+});

@@ -71,6 +71,8 @@ export class PodNetwork {
   readonly peerPaths: PathTable;
   /** Why VXLAN cannot replace a direct route, as of the last sync. */
   standbyFailure: string | undefined;
+  /** False if a full disk has kept the last sync from updating the record for `skiff status`. */
+  isRecorded = true;
   readonly #options: PodNetworkOptions;
   readonly #names: KernelNames;
   readonly #families: readonly IPFamily[];
@@ -141,7 +143,7 @@ export class PodNetwork {
     const { paths, clusterCIDRs, serviceCIDRs, externalPodNetwork, externalProxy, run } = this.#options;
     const parts = { 'pod-network': externalPodNetwork, proxy: externalProxy, dns: wanted.dnsDisabled };
     const disabled = Object.entries(parts).flatMap(([name, off]) => (off ? [name] : []));
-    await writeNetworkRecord(paths.cniStateDir, {
+    this.isRecorded = await writeNetworkRecord(paths.cniStateDir, {
       clusterCIDRs,
       serviceCIDRs,
       podCIDRs: this.#podCIDRs,

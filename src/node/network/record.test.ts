@@ -12,8 +12,8 @@ test.runIf(process.platform === 'linux')('a full disk fails only a change of the
     symlinkSync('/dev/full', join(dir, `network.json.${process.pid}.new`));
     return writeNetworkRecord(dir, { ...record, podCIDRs });
   };
-  await writeNetworkRecord(dir, { ...record, readyPeers: [] });
-  await writeOnFullDisk([]);
+  expect(await writeNetworkRecord(dir, { ...record, readyPeers: [] })).toBe(true);
+  expect(await writeOnFullDisk([])).toBe(false);
   await expect(writeOnFullDisk(['10.244.0.0/24'])).rejects.toThrow('ENOSPC');
   expect(await readNetworkRecord(dir)).toEqual({ ...record, readyPeers: [] });
 });

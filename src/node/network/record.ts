@@ -69,13 +69,18 @@ const recordFile = stateFile({
 const claimOf = (record: NetworkRecord | undefined): string =>
   JSON.stringify([record?.clusterCIDRs, record?.serviceCIDRs, record?.podCIDRs]);
 
-/** A full disk fails it only if the ranges are new. The rest is for `skiff status`, and must not keep an agent from starting. */
-export async function writeNetworkRecord(stateDir: string, record: NetworkRecord): Promise<void> {
+/**
+ * A full disk fails it only if the ranges are new, and otherwise gives false. The rest is for `skiff status`, and must
+ * not keep an agent from starting.
+ */
+export async function writeNetworkRecord(stateDir: string, record: NetworkRecord): Promise<boolean> {
   const file = join(stateDir, FILE);
   try {
     recordFile.write(file, record);
+    return true;
   } catch (error) {
     if (!isErrno(error, 'ENOSPC') || claimOf(recordFile.read(file)) !== claimOf(record)) throw error;
+    return false;
   }
 }
 
