@@ -9,6 +9,7 @@ function setUp(collectionMs = 10, heapBytes?: number) {
   const calls: string[] = [];
   let bytes = 50e6;
   let cpu = 0;
+  let slowdown = 1;
   const memory = {
     heapUsedBytes: () => heapBytes ?? bytes,
     residentBytes: () => bytes,
@@ -21,8 +22,9 @@ function setUp(collectionMs = 10, heapBytes?: number) {
       cpu += collectionMs;
     },
   };
-  onTestFinished(startMemoryReclaimer(memory, clock).stop);
-  return async (cpuMs: number, megabytes: number) => {
+  onTestFinished(startMemoryReclaimer(memory, clock, () => slowdown).stop);
+  return async (cpuMs: number, megabytes: number, tasksPerCpu = 1) => {
+    slowdown = tasksPerCpu;
     cpu += cpuMs;
     bytes = megabytes * 1e6;
     await clock.advance(RECLAIM_INTERVAL_MS);
@@ -37,6 +39,16 @@ test('collects and trims once after a burst, not during it', async () => {
     'gc',
     'trim',
     '',
+  ]);
+});
+
+test('waits for the end of an overload of the machine', async () => {
+  const run = setUp();
+  expect([await run(9000, 500), await run(400, 500, 20), await run(0, 500, 8), await run(0, 500, 7)]).toEqual([
+    '',
+    '',
+    '',
+    'gc',
   ]);
 });
 

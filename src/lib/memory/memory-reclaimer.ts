@@ -20,6 +20,8 @@ const RESTING_LOAD = 0.03;
 /** A resting process with a small heap is compacted after this much growth, and at most this often. */
 const RESTING_GROWTH_BYTES = 6 * 1024 * 1024;
 const RESTING_INTERVAL_MS = 60_000;
+/** With this many tasks for each CPU, a busy process looks idle, and a pause lasts long enough to lose a Lease. */
+const OVERLOADED = 8;
 
 const LARGE_OBJECT_BYTES = 128 * 1024;
 /** Above this, a full collection pauses too long, and V8's own slack is small next to the heap. */
@@ -49,7 +51,7 @@ export interface ProcessMemory {
  * Gives memory back after a burst of work. V8 collects garbage only while the program allocates, and glibc keeps freed
  * buffers for reuse, so a process would otherwise stay at its peak size.
  */
-export function startMemoryReclaimer(memory: ProcessMemory, clock: Clock): Timer {
+export function startMemoryReclaimer(memory: ProcessMemory, clock: Clock, slowdown: () => number): Timer {
   const baseline = memory.residentBytes();
   let lastCpu = memory.cpuMs();
   let collectAtCpu = lastCpu + MIN_WORK_MS;
@@ -79,7 +81,7 @@ export function startMemoryReclaimer(memory: ProcessMemory, clock: Clock): Timer
       sinceCollectionMs >= RESTING_INTERVAL_MS &&
       memory.heapUsedBytes() <= MAX_COMPACTED_HEAP_BYTES &&
       memory.residentBytes() > settled + RESTING_GROWTH_BYTES;
-    collected = isAfterBurst || hasGrownAtRest;
+    collected = (isAfterBurst || hasGrownAtRest) && slowdown() < OVERLOADED;
     if (collected) memory.collectGarbage();
     if (collected && memory.heapUsedBytes() <= MAX_COMPACTED_HEAP_BYTES) memory.compactHeap();
     lastCpu = memory.cpuMs();

@@ -1,5 +1,6 @@
 import type { Running } from '../../kube/component-base/component.ts';
 import { realClock } from '../../lib/async/clock.ts';
+import { slowdown } from '../../lib/async/patience.ts';
 import { ConfigurationError } from '../../lib/errors/configuration-error.ts';
 import { messageOf } from '../../lib/errors/message-of.ts';
 import { createLogger, type Logger, logPlain } from '../../lib/log.ts';
@@ -39,7 +40,7 @@ export async function runComponent(
     logPlain(`skiff: cannot start: ${messageOf(error).replace(/\s*\n\s*/g, ' ')}`);
     process.exit(error instanceof ConfigurationError ? badConfiguration : 1);
   });
-  startMemoryReclaimer(memory, realClock);
+  startMemoryReclaimer(memory, realClock, slowdown);
   startHeapTuner(memory);
   stopOnSignals(component, log, stopMs);
 }
