@@ -19,6 +19,7 @@ const SLOWEST_FILES = 3;
 interface VitestReport {
   readonly testResults: readonly {
     readonly name: string;
+    readonly status: string;
     readonly message: string;
     readonly startTime: number;
     readonly endTime: number;
@@ -118,10 +119,13 @@ export class TestRun {
       .slice(0, SLOWEST_FILES);
     console.log(`  slowest: ${slowest.map(({ name, seconds }) => `${relative(root, name)} ${seconds} s`).join(', ')}`);
     const unmet = readFileSync(this.#reasonsFile, { encoding: 'utf8', flag: 'a+' }).split('\n');
-    for (const { name, message, assertionResults } of testResults) {
+    for (const { name, status: outcome, message, assertionResults } of testResults) {
       const reasons = unmet.flatMap((line) => (line.startsWith(`${name}\t`) ? line.slice(name.length + 1) : []));
-      if (message) {
-        this.#failures.push(`${relative(root, name)}\n${message.slice(0, 600)}`);
+      // The report has no message for the hook of a `describe`.
+      if (message || (outcome === 'failed' && assertionResults.every(({ status }) => status !== 'failed'))) {
+        this.#failures.push(
+          `${relative(root, name)}\n${message.slice(0, 600) || 'a hook failed; see its output above'}`,
+        );
         // Vitest skips the tests after a failed beforeAll.
         reasons.push('the file failed outside its tests');
       }
