@@ -111,8 +111,17 @@ class WatchingInformer<T extends KubeObject> implements Informer<T> {
   readonly #guarded = GuardedWork.create((key) => {
     const { namespace, name } = splitKey(key);
     const object = this.#indexer.get(namespace, name);
-    if (object && !this.#abort.signal.aborted) this.#deliver(this.#listeners, undefined, object, true);
+    const deleted = this.#skippedDeletions.get(key);
+    this.#skippedDeletions.delete(key);
+    if (this.#abort.signal.aborted) return;
+    if (deleted) {
+      this.#deliver(this.#listeners, undefined, deleted, true);
+      this.#deliver(this.#listeners, deleted, undefined);
+    }
+    if (object) this.#deliver(this.#listeners, undefined, object, true);
   });
+  /** Controllers have found these in the store, and may be waiting for their deletion. */
+  readonly #skippedDeletions = new Map<string, T>();
   /** The name of its handlers in the crash guard's messages. */
   readonly #worker: string;
   readonly #backoff: Backoff;
@@ -348,7 +357,10 @@ class WatchingInformer<T extends KubeObject> implements Informer<T> {
     if (this.#guarded && object && listeners.length > 0) {
       const key = keyOf(object);
       const item = { worker: this.#worker, key, object: { type: this.type, key }, template: templateOf(object) };
-      if (this.#guarded.skips(item)) return;
+      if (this.#guarded.skips(item)) {
+        if (!after) this.#skippedDeletions.set(key, object);
+        return;
+      }
       if (this.#guarded.guard.recordsEvents) record = this.#guarded.guard.begin(item);
     }
     for (const listener of listeners) this.#notify(listener, before, after, initial);

@@ -125,7 +125,7 @@ test('an unconfirmed suspect is retried, and cleared after three completed recon
   expect(saved()).toEqual([]);
 });
 
-test('event handlers get an add event when an object leaves quarantine', async () => {
+async function setUpHandlers() {
   const { cluster, quarantine, label } = await setUp({ item: itemOf('bad', 'the event handlers for pods') });
   const begin = vi.fn(() => ({ suspend() {}, resume() {}, end() {} }));
   installWorkGuard({ recordsEvents: true, skips: (one, resume) => quarantine.skips(one, resume), begin });
@@ -133,9 +133,27 @@ test('event handlers get an add event when an object leaves quarantine', async (
   installWorkGuard(undefined);
   onTestFinished(() => informer.stop());
   const seen: string[] = [];
-  informer.addHandler({ onAdd: () => seen.push('add'), onUpdate: () => seen.push('update') });
+  informer.addHandler({
+    onAdd: () => seen.push('add'),
+    onUpdate: () => seen.push('update'),
+    onDelete: () => seen.push('delete'),
+  });
   informer.start();
   await cluster.ready();
+  return { cluster, informer, seen, begin, label };
+}
+
+test('event handlers learn of a deletion during the quarantine', async () => {
+  const { cluster, seen } = await setUpHandlers();
+  await cluster.client.resource(pods).delete(NAMESPACE, 'bad', { gracePeriodSeconds: 0 });
+  await cluster.quiet();
+  expect(seen).toEqual([]);
+  await cluster.advance(1000);
+  expect(seen).toEqual(['add', 'delete']);
+});
+
+test('event handlers get an add event when an object leaves quarantine', async () => {
+  const { cluster, informer, seen, begin, label } = await setUpHandlers();
   expect([informer.store.size, seen, begin.mock.calls]).toEqual([1, [], []]);
   await label();
   await cluster.advance(1000);
