@@ -1,5 +1,7 @@
 import { existsSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { silentProgress } from '../../src/lib/progress.ts';
+import { withLock } from '../../src/machine/data-dir/lock.ts';
 import { eventually } from '../support/eventually.ts';
 import {
   kill,
@@ -95,18 +97,20 @@ describe.skipIf(reason !== undefined)('a cluster under injected faults', () => {
       expect(started.code).toBe(0);
     }));
 
-  it('skiff up replaces components whose supervisors were killed', () =>
-    survives('supervisors', async ({ supervisors, server, agent }) => {
-      kill(...supervisors);
-      const status = await cluster.skiff('status');
-      expect(status.code).toBe(1);
-      expect(status.stdout).toContain('would not restart after a crash');
+  it('after skiff up, components whose supervisors were killed restart after a crash', () =>
+    survives('supervisors', async ({ supervisors }) => {
+      // Without the lock, they might replace their supervisors before the status sees it.
+      await withLock(cluster.dataDir, silentProgress, async () => {
+        kill(...supervisors);
+        const status = await cluster.skiff('status');
+        expect(status.code).toBe(1);
+        expect(status.stdout).toContain('would not restart after a crash');
+      });
       const started = await cluster.skiff('up');
       expect(started.stderr).toBe('');
       expect(started.code).toBe(0);
-      const parts = machineParts(cluster);
-      expect([parts.server, parts.agent]).not.toContain(server);
-      expect([parts.server, parts.agent]).not.toContain(agent);
+      const { server, agent } = machineParts(cluster);
+      kill(server, agent);
     }));
 
   it('skiff down cleans up after the processes were killed', async () => {
