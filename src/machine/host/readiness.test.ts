@@ -56,7 +56,7 @@ test("a process that was running already is not blamed for an earlier one's fata
   const host = new FakeHost();
   await host.start('agent');
   appendFileSync(logFile(host.paths, 'agent'), '{"level":60,"msg":"fatal"}\n{"level":30,"msg":"the latest"}\n');
-  const target = { paths: host.paths, component: 'agent', logs: 'logs' };
+  const target = { paths: host.paths, component: 'agent', logs: 'logs' } as const;
   const wait = (time: number) =>
     host.log.of(
       waitFor(

@@ -1,10 +1,11 @@
 import { expect, test } from 'vitest';
+import type { CheckResult } from '../../../lib/check-result.ts';
 import { failed } from './checks.ts';
 import { checkLoad } from './load-check.ts';
 import { rootCauses } from './root-causes.ts';
 
 const silent = failed('control plane', 'not ready: The operation was aborted due to timeout', '');
-const causes = (slowdown, ...checks) =>
+const causes = (slowdown: number, ...checks: CheckResult[]) =>
   rootCauses([...checks, ...checkLoad(slowdown, 150_000, checks)]).map(({ name }) => name);
 
 test('a slow machine is healthy, and is mentioned only if the checks were slow', () => {

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { INBOUND_BLOCKED, LARGE_PACKETS_LOST } from '../../../node/network/exports.ts';
 import { judgePeers, peerTargets } from './peer-check.ts';
 
-const facts = { clusterCIDR: '10.244.0.0/16', tunnelled: ['10.244.1.0/24'], vxlanPort: '4789' };
+const facts = { clusterCIDR: '10.244.0.0/16', tunnelled: ['10.244.1.0/24'], vxlanPort: '4789', hasIPv6: false };
 const readyPeers = [
   { name: 'a', podCIDRs: ['10.244.1.0/24', 'fd00:10:244:1::/64'] },
   { name: 'b', podCIDRs: ['10.244.2.0/24'] },
@@ -45,6 +45,6 @@ test.each([
   [600, false, '576'],
   [576, false, undefined],
 ])('for the MTU %i, with IPv6 %s, the advice is --pod-mtu %s', (mtu, hasIPv6, advice) => {
-  const [{ remedy }] = judgePeers(peers, [LARGE_PACKETS_LOST], { ...facts, mtu, hasIPv6 });
-  expect(/--pod-mtu (\d+)/.exec(remedy)?.[1]).toBe(advice);
+  const report = JSON.stringify(judgePeers(peers, [LARGE_PACKETS_LOST], { ...facts, mtu, hasIPv6 }));
+  expect(/--pod-mtu (\d+)/.exec(report)?.[1]).toBe(advice);
 });
