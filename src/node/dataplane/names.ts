@@ -68,3 +68,5 @@ export const TRANSACTION_MARKER = 'agent-transaction';
 export const policyTableName = ({ table }: KernelNames): string => `${table}-network-policy`;
 
 export const isPolicyTable = (name: string): boolean => /^skiff(-\w+)?-network-policy$/.test(name);
+
+export const wireguardLinkOf = (device: string): string => device.replace('skiff', 'skiffwg');

@@ -12,7 +12,7 @@ import {
   tunnelledRanges,
 } from '../dataplane/host-state.ts';
 import { tunnelMtu, uplinkMtu, WIREGUARD_OVERHEAD } from '../dataplane/mtu.ts';
-import { type KernelNames, kernelNames, type VxlanIdentity } from '../dataplane/names.ts';
+import { type KernelNames, kernelNames, type VxlanIdentity, wireguardLinkOf } from '../dataplane/names.ts';
 import { runBatch } from './batch.ts';
 import { removeCniConfig, writeCniConfig } from './cni.ts';
 import { enableForwarding, forwardFromUplinks, requireIPv6 } from './forwarding.ts';
@@ -23,7 +23,6 @@ import { leasesDir, type NetworkPaths, type NetworkRecord, readNetworkRecord, wr
 import { planRouting, type Routing, routingConflict } from './routing.ts';
 import { Sysctls } from './sysctl.ts';
 import { planTunnel, readTunnelState, vxlanOverhead } from './vxlan.ts';
-import { wireguardNames } from './wireguard/names.ts';
 
 export interface PodNetworkOptions {
   readonly paths: NetworkPaths;
@@ -159,7 +158,7 @@ export class PodNetwork {
     const { nodeIPs, podRouting } = wanted;
     if (wanted.peers?.length && this.#families.includes('IPv4')) {
       await forwardFromUplinks(this.sysctls, host, nodeIPs);
-      for (const link of [this.#names.tunnel, this.#names.nodeBridge, wireguardNames(this.#names).link])
+      for (const link of [this.#names.tunnel, this.#names.nodeBridge, wireguardLinkOf(this.#names.device)])
         await this.#setLinkSysctl(link, 'forwarding', '1');
     }
     const peers = externalPodNetwork || (wanted.peers && podRouting === 'wireguard') ? [] : wanted.peers;

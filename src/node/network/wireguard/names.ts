@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import type { KernelNames } from '../../dataplane/names.ts';
+import { type KernelNames, wireguardLinkOf } from '../../dataplane/names.ts';
 
 /** The packet mark bits that hold `mark`. kube-proxy, wg-quick and Tailscale use lower ones. */
 export const TUNNEL_MARK_MASK = '0x7f00000';
@@ -20,7 +20,7 @@ export interface WireGuardNames {
 export function wireguardNames({ device, table }: Pick<KernelNames, 'device' | 'table'>): WireGuardNames {
   const id = createHash('sha256').update(device).digest().readUInt16BE();
   return {
-    link: device.replace('skiff', 'skiffwg'),
+    link: wireguardLinkOf(device),
     table: `${table}-wireguard`,
     routeTable: `${15_300_000 + id}`,
     mark: `0x${(((id % 127) + 1) << 20).toString(16)}`,
