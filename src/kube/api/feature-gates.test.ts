@@ -30,6 +30,13 @@ test('the version decides which gates exist, their defaults and their locks', ()
   expect(() => readFeatureGates(['MemoryManager=true'], 36)).toThrow('unrecognized feature gate');
 });
 
+test('knows the gates of 1.37 and 1.38, and accepts the settings that earlier releases did', () => {
+  expect(readFeatureGates(['HPAGeneration=true', 'StatefulSetRecreateStrategy=false'], 37).unsupported).toEqual([]);
+  expect(readFeatureGates(['ServiceAccountTokenMLDSA=true', 'H2CContainerProbe=true'], 38).unsupported).toEqual([]);
+  const released = ['InPlacePodVerticalScaling=true', 'WatchList=false', 'GenericWorkload=true', 'GangScheduling=true'];
+  expect(readFeatureGates(released, 38).unsupported).toEqual(['WatchList=false']);
+});
+
 test('gates are off by default, and the last setting wins', () => {
   expect(on()).toEqual([]);
   expect(on('GenericWorkload=true', 'kube:GangScheduling=T')).toEqual(['GenericWorkload', 'GangScheduling']);

@@ -29,7 +29,16 @@ test('the gated fields that are kept are the implemented ones', () => {
     [],
     [],
     ['KubeletInUserNamespace'],
-    ['AtomicWriteVolumeUserFields', 'InPlacePodVerticalScalingSchedulerPreemption', 'KubeletInUserNamespace'],
+    [
+      'AtomicWriteVolumeUserFields',
+      'DRANodeAllocatableResources',
+      'DRAOptionalNodeOperations',
+      'EmptyDirVolumeMode',
+      'GRPCContainerProbeTLS',
+      'H2CContainerProbe',
+      'InPlacePodVerticalScalingSchedulerPreemption',
+      'KubeletInUserNamespace',
+    ],
   ]);
   expect(supportedMinors.flatMap((minor) => [...gatesIn(minor)].filter((gate) => !stageOf(gate, minor)))).toEqual([]);
 });
@@ -43,9 +52,9 @@ const spec = {
 };
 
 test.each([
-  [37, undefined, 2],
-  [38, 7, 1],
-] as const)('1.%i drops the fields whose gates are off, with a warning', async (minor, user, warned) => {
+  [37, undefined, undefined, ['EmptyDirVolumeMode', 'AtomicWriteVolumeUserFields']],
+  [38, 0o700, 7, []],
+] as const)('1.%i drops only the fields whose gates are off, with a warning', async (minor, mode, user, warned) => {
   const server = await memoryServer({ clock: new FakeClock(), minor, namespaces: ['test'] });
   onTestFinished(() => server.close());
   const warnings: string[] = [];
@@ -57,11 +66,10 @@ test.each([
   const metadata = { name: 'one', labels: { a: 'b' } };
   const pod = await client.resource(pods).create('test', { metadata, spec });
   expect(pod.spec.volumes).toEqual([
-    { name: 'a', emptyDir: {} },
+    { name: 'a', emptyDir: { mode } },
     { name: 'b', configMap: { name: 'm', defaultMode: 0o644, defaultUser: user } },
   ]);
-  expect(warnings).toHaveLength(warned);
-  expect(warnings[0]).toMatch(/^spec.volumes\[0\].emptyDir.mode: dropped.* EmptyDirVolumeMode/);
+  expect(warnings).toEqual(warned.map((gate, i) => expect.stringMatching(`^spec.volumes.${i}..*: dropped.* ${gate} `)));
   const deployment = await client
     .resource(deployments)
     .create('test', { metadata, spec: { selector: { matchLabels: metadata.labels }, template: { metadata, spec } } });

@@ -1,4 +1,5 @@
 import type { Container, PodSpec, PodStatus, PodTemplateSpec } from '../../../../kube/api/core/v1.gen.ts';
+import { isOnByDefault } from '../../../../kube/api/feature-gates.ts';
 import type { Mutable } from '../../../../kube/api/machinery/resource.ts';
 import type { StrategyContext } from '../../interfaces/strategy.ts';
 import { dropImageVolumes, dropRestartRules } from './graduated-fields.ts';
@@ -9,7 +10,7 @@ type Gated = Pick<StrategyContext, 'gates' | 'minor'>;
 export function dropDisabledFields(spec: Mutable<PodSpec>, old: PodSpec | undefined, { gates, minor }: Gated): void {
   if (spec.schedulingGroup && !old?.schedulingGroup && !gates.has('GenericWorkload')) delete spec.schedulingGroup;
   if (spec.volumes && minor < 37) dropProjections(spec, old);
-  dropStopSignals(spec, old);
+  if (!isOnByDefault('ContainerStopSignals', minor)) dropStopSignals(spec, old);
   if (!gates.has('ImageVolume')) dropImageVolumes(spec, old);
   if (!gates.has('ContainerRestartRules')) dropRestartRules(spec, old);
 }

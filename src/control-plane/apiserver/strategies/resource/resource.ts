@@ -1,3 +1,4 @@
+import { isOnByDefault } from '../../../../kube/api/feature-gates.ts';
 import type { Mutable } from '../../../../kube/api/machinery/resource.ts';
 import type {
   DeviceClass,
@@ -116,10 +117,11 @@ export const deviceClass = define<DeviceClass>({
   tableCells: nameAndAge,
 });
 
-/** Drops fields whose feature gates are off in v1.36. */
-function dropDisabled({ spec }: Mutable<ResourceSlice>): void {
+/** Drops fields whose feature gates are off. */
+function dropDisabled({ spec }: Mutable<ResourceSlice>, minor: Minor): void {
   for (const device of spec.devices ?? []) {
     delete device.nodeAllocatableResourceMappings;
+    if (isOnByDefault('DRAListTypeAttributes', minor)) continue;
     for (const attribute of Object.values(device.attributes ?? {})) {
       delete attribute.ints;
       delete attribute.bools;
@@ -147,16 +149,16 @@ function sliceErrors(slice: ResourceSlice, old: ResourceSlice | undefined, minor
 }
 
 export const resourceSlice = define<ResourceSlice>({
-  prepareForCreate: (slice, { now }) => {
+  prepareForCreate: (slice, { now, minor }) => {
     countsChanges.prepareForCreate(slice);
-    dropDisabled(slice);
+    dropDisabled(slice, minor);
     setTaintTimes(slice, now);
   },
-  prepareForUpdate: (slice, old, { now }) => {
+  prepareForUpdate: (slice, old, { now, minor }) => {
     setTaintTimes(slice, now);
     // As in v1.36, the generation is compared before disabled fields are dropped.
     countsChanges.prepareForUpdate(slice, old);
-    dropDisabled(slice);
+    dropDisabled(slice, minor);
   },
   validateCreate: (slice, { minor }) => sliceErrors(slice, undefined, minor),
   validateUpdate: (slice, old, { minor }) => sliceErrors(slice, old, minor),
