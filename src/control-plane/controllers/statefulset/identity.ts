@@ -56,7 +56,7 @@ export function missingLabels(set: StatefulSet, pod: Pod): Readonly<Record<strin
  */
 export function usesCurrentRevision({ spec, status }: StatefulSet, ordinal: number): boolean {
   const { type, rollingUpdate } = spec.updateStrategy;
-  if (type === 'OnDelete') return false;
+  if (type === 'OnDelete' || type === 'Recreate') return false;
   const held = rollingUpdate ? (rollingUpdate.partition ?? 0) : (status.currentReplicas ?? 0);
   return ordinal < (spec.ordinals?.start ?? 0) + held;
 }

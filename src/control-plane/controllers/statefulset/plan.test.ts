@@ -23,7 +23,7 @@ async function planFor(podManagementPolicy: 'Parallel' | 'OrderedReady', replica
   await cluster.ready();
   const members = membersOf(set, await cluster.list(pods));
   await cluster.stop();
-  const { create, outdated } = plan(set, members, 'new', cluster.clock.now(), defaultFeatures.gates);
+  const { create, outdated } = plan(set, members, 'new', cluster.clock.now(), defaultFeatures);
   return { create, outdated: outdated.map(({ metadata }) => metadata.name) };
 }
 

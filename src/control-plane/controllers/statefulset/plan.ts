@@ -1,6 +1,6 @@
 import type { StatefulSet } from '../../../kube/api/apps/v1.gen.ts';
 import type { Pod } from '../../../kube/api/core/v1.gen.ts';
-import type { FeatureGates } from '../../../kube/api/feature-gates.ts';
+import type { VersionAndGates } from '../../../kube/api/feature-gates.ts';
 import { isPodActive, isPodAvailable, isPodTerminal } from '../../../kube/api/helpers/pod-status.ts';
 import { scaledValue } from '../../../kube/schema/scalars/int-or-string.ts';
 import { isInRange, ordinalOf, ordinalRange, revisionOf } from './identity.ts';
@@ -50,12 +50,15 @@ export function membersOf(set: StatefulSet, pods: readonly Pod[]): Members {
   return { replicas, condemned };
 }
 
+const nothing: Plan = { pending: [], members: [], leaving: [], create: [], remove: [], outdated: [] };
+
 const isTerminating = (pod: Pod): boolean => pod.metadata.deletionTimestamp !== undefined;
 
 /**
  * Plans the next writes. With OrderedReady that is at most one creation or deletion: pods are created in ordinal order,
  * each after its predecessors are available, and deleted in reverse. With Parallel only updates wait. Updates replace
- * one pod at a time, or up to `maxUnavailable` if its feature gate is on.
+ * one pod at a time, or up to `maxUnavailable` if its feature gate is on. With Recreate, nothing else happens until
+ * all pods of other revisions are gone.
  * https://kubernetes.io/docs/concepts/workloads/controllers/statefulset/#deployment-and-scaling-guarantees
  */
 export function plan(
@@ -63,8 +66,13 @@ export function plan(
   { replicas, condemned }: Members,
   updateRevision: string,
   now: number,
-  gates: FeatureGates,
+  { minor, gates }: VersionAndGates,
 ): Plan {
+  const { type, rollingUpdate } = set.spec.updateStrategy;
+  if (type === 'Recreate') {
+    const old = [...replicas.map(({ pod }) => pod), ...condemned].filter((pod) => revisionOf(pod) !== updateRevision);
+    if (old.length > 0) return { ...nothing, outdated: old.filter((pod) => !isTerminating(pod)) };
+  }
   const ordered = set.spec.podManagementPolicy !== 'Parallel';
   const available = (pod: Pod) => isPodActive(pod) && isPodAvailable(pod, set.spec.minReadySeconds ?? 0, now);
   const { start, end } = ordinalRange(set);
@@ -86,13 +94,15 @@ export function plan(
     remove,
     outdated: [],
   };
-  const { type, rollingUpdate } = set.spec.updateStrategy;
   if (type === 'OnDelete' || isBlocked || (ordered && condemned.length > 0)) return result;
   const isOutdated = (pod: Pod) => revisionOf(pod) !== updateRevision && isPodActive(pod);
-  const highestFirst = replicas.filter(({ index }) => index >= (rollingUpdate?.partition ?? 0)).reverse();
+  const partition = rollingUpdate?.partition ?? 0;
+  const highestFirst = replicas.filter(({ index }) => index >= partition).reverse();
   if (gates.has('MaxUnavailableStatefulSet')) {
-    const allowed = Math.max(1, scaledValue(rollingUpdate?.maxUnavailable ?? 1, wanted, false));
-    const room = Math.max(0, allowed - wanted + replicas.filter(({ pod }) => available(pod)).length);
+    // From 1.38, ordinals below the partition neither add to the budget nor use it.
+    const [counted, size] = minor >= 38 ? [highestFirst, Math.max(0, wanted - partition)] : [replicas, wanted];
+    const allowed = Math.max(1, scaledValue(rollingUpdate?.maxUnavailable ?? 1, size, false));
+    const room = Math.max(0, allowed - size + counted.filter(({ pod }) => available(pod)).length);
     const old = highestFirst.map(({ pod }) => pod).filter(isOutdated);
     // Unavailable pods do not use the budget. Otherwise a broken revision would block its own fix.
     return { ...result, outdated: [...old.filter((pod) => !available(pod)), ...old.filter(available).slice(0, room)] };

@@ -1,9 +1,15 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { NAMESPACE, type TestCluster, testCluster } from '../../../../test/support/controller-cluster.ts';
+import {
+  NAMESPACE,
+  type TestCluster,
+  testCluster,
+  testClusterAt,
+} from '../../../../test/support/controller-cluster.ts';
 import { controllerrevisions, type StatefulSet, statefulsets } from '../../../kube/api/apps/v1.gen.ts';
 import { persistentvolumeclaims, pods } from '../../../kube/api/core/v1.gen.ts';
 import type { Draft } from '../../../kube/api/machinery/resource.ts';
 import { featuresOf } from '../../../kube/component-base/features.ts';
+import type { Minor } from '../../../lib/kubernetes-version.ts';
 import { startStatefulSetController } from './statefulset-controller.ts';
 
 let cluster: TestCluster;
@@ -445,4 +451,86 @@ test('an ordered scale-up waits for a pod whose deletion the cache does not show
   await change({ replicas: 2 });
   await cluster.advance(1100);
   expect((await cluster.list(pods)).map(({ metadata }) => metadata.name)).toEqual(['web-0']);
+});
+
+async function restartAs(minor: Minor): Promise<void> {
+  await cluster.stop();
+  cluster = await testClusterAt(minor, startStatefulSetController);
+  await cluster.node('n');
+}
+const progress = async () => (await status()).conditions?.map((one) => `${one.status} ${one.reason}: ${one.message}`);
+
+test.each([
+  ['OrderedReady', ['web-0:two']],
+  ['Parallel', ['web-0:two', 'web-1:two']],
+] as const)('Recreate with %s creates no pod until all old ones are gone', async (podManagementPolicy, first) => {
+  await restartAs(38);
+  await cluster.create(statefulsets, web(2, { podManagementPolicy, updateStrategy: { type: 'Recreate' } }));
+  await cluster.ready();
+  await cluster.ready();
+  expect(await progress()).toBeUndefined();
+  await useImage('two');
+  expect(await state()).toEqual(['web-0:one-', 'web-1:one-']);
+  await cluster.client.resource(pods).delete(NAMESPACE, 'web-0', { gracePeriodSeconds: 0 });
+  await cluster.advance(1000);
+  expect(await state()).toEqual(['web-1:one-']);
+  expect(await progress()).toEqual(['True RecreateInProgress: Deleting old revision pods']);
+  await cluster.reap();
+  expect(await state()).toEqual(first);
+  expect(await progress()).toEqual(['True RecreateInProgress: Waiting for new-revision pods to be created']);
+  await cluster.ready();
+  await cluster.ready();
+  expect(await progress()).toEqual(['False RecreateCompleted: All pods recreated successfully']);
+  expect(await status()).toMatchObject({ currentReplicas: 2, currentRevision: (await status()).updateRevision });
+});
+
+test('Recreate replaces a pod that never became ready', async () => {
+  await restartAs(38);
+  await cluster.create(statefulsets, web(3, { updateStrategy: { type: 'Recreate' } }));
+  await useImage('two');
+  await cluster.reap();
+  expect(await state()).toEqual(['web-0:two']);
+});
+
+test('Recreate needs 1.38, and takes no rollingUpdate', async () => {
+  const create = (more = {}) => cluster.create(statefulsets, web(1, { updateStrategy: { type: 'Recreate', ...more } }));
+  await restartAs(37);
+  await expect(create()).rejects.toThrow("must be 'RollingUpdate' or 'OnDelete'");
+  await restartAs(38);
+  await expect(create({ rollingUpdate: {} })).rejects.toThrow("only allowed for updateStrategy 'RollingUpdate'");
+  await expect(create({ type: 'Other' })).rejects.toThrow("must be 'RollingUpdate', 'OnDelete', or 'Recreate'");
+});
+
+test.each([
+  [36, 'spec: Forbidden: updates to statefulset spec for fields other than'],
+  [37, 'spec.serviceName: Invalid value: "other": field is immutable'],
+] as const)('1.%i refuses a new serviceName', async (minor, message) => {
+  await restartAs(minor);
+  await cluster.create(statefulsets, web(0));
+  await expect(change({ serviceName: 'other' })).rejects.toThrow(message);
+});
+
+test.each([
+  [36, 0],
+  [37, 1],
+] as const)('in 1.%i, an update by OnDelete ends with %i current replicas', async (minor, currentReplicas) => {
+  await restartAs(minor);
+  await cluster.create(statefulsets, web(1, { updateStrategy: { type: 'OnDelete' } }));
+  await useImage('two');
+  await cluster.client.resource(pods).delete(NAMESPACE, 'web-0', { gracePeriodSeconds: 0 });
+  await cluster.advance(1000);
+  await cluster.ready();
+  expect((await status()).currentReplicas ?? 0).toBe(currentReplicas);
+});
+
+test.each([
+  [37, 'one one one one one- one-'],
+  [38, 'one one one one one one-'],
+] as const)('in 1.%i, the partition and unready pods below it give maxUnavailable %s', async (minor, expected) => {
+  await restartAs(minor);
+  const updateStrategy = { rollingUpdate: { maxUnavailable: '50%', partition: 3 } };
+  await cluster.create(statefulsets, web(6, { podManagementPolicy: 'Parallel', updateStrategy }));
+  for (let ordinal = 1; ordinal < 6; ordinal++) await cluster.ready(`web-${ordinal}`);
+  await useImage('two');
+  expect((await state()).map((pod) => pod.split(':')[1]).join(' ')).toBe(expected);
 });

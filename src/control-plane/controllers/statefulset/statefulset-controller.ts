@@ -168,7 +168,8 @@ class StatefulSetController {
     }
     const now = clock.now();
     const [current, update] = [revisions.current.metadata.name, revision];
-    const status = calculateStatus(set, { pods: mine, settled: frontier?.settled, current, update, replaced, now });
+    const input = { pods: mine, settled: frontier?.settled, current, update, replaced, now, minor: features.minor };
+    const status = calculateStatus(set, input);
     const delay = this.#frontiers.statusDelay(key, now);
     if (delay > 0) queue.addAfter(key, delay);
     else await this.#writeStatus(key, set, status);
@@ -188,6 +189,7 @@ class StatefulSetController {
       update,
       replaced: [],
       now: this.#context.clock.now(),
+      minor: (this.#context.features ?? defaultFeatures).minor,
     };
     await this.#writeStatus(key, set, calculateStatus(set, input));
   }
@@ -227,7 +229,7 @@ class StatefulSetController {
     revisions: Revisions,
   ): Promise<readonly Pod[]> {
     const { clock, recorder, features = defaultFeatures } = this.#context;
-    const todo = plan(scope, membersOf(scope, mine), revisions.update.metadata.name, clock.now(), features.gates);
+    const todo = plan(scope, membersOf(scope, mine), revisions.update.metadata.name, clock.now(), features);
     await this.#claims.release(set, mine, [...todo.pending, ...todo.members, ...todo.leaving]);
     // Each step costs in proportion to the volume claim templates, also where it writes nothing.
     for (const pod of todo.pending) {
@@ -244,6 +246,9 @@ class StatefulSetController {
       if (!this.#claims.areRetained(set, pod)) await this.#claims.retain(set, pod);
     }
     const { create, remove, outdated } = todo;
+    // From 1.38 surplus pods go first, so that a quota that they fill does not block the set for good.
+    const [early, late] = features.minor >= 38 ? [remove, outdated] : [[], [...remove, ...outdated]];
+    for (const pod of early) await this.#delete(set, pod);
     const unready = mine.filter((pod) => isPodActive(pod) && !isPodReady(pod)).length;
     const count = creatablePods(recorder, set, set.spec.template, {
       wanted: create.length,
@@ -252,7 +257,7 @@ class StatefulSetController {
     });
     const created = await slowStart(count, async (index) => this.#create(set, create[index] ?? 0, revisions));
     if (created.error !== undefined) throw created.error;
-    for (const pod of [...remove, ...outdated]) await this.#delete(set, pod);
+    for (const pod of late) await this.#delete(set, pod);
     return outdated;
   }
 

@@ -244,7 +244,7 @@ export interface StatefulSetStatus {
 }
 
 export interface StatefulSetUpdateStrategy {
-  readonly type?: 'OnDelete' | 'RollingUpdate';
+  readonly type?: 'OnDelete' | 'Recreate' | 'RollingUpdate';
   readonly rollingUpdate?: RollingUpdateStatefulSetStrategy;
 }
 

@@ -361,7 +361,7 @@ export const appsV1: GroupVersionData = {
     },
     StatefulSetUpdateStrategy: {
       fields: {
-        type: { tag: 1, type: 'string', enum: ['OnDelete', 'RollingUpdate'] },
+        type: { tag: 1, type: 'string', enum: ['OnDelete', 'Recreate', 'RollingUpdate'], before: [[37, { enum: ['OnDelete', 'RollingUpdate'] }]] },
         rollingUpdate: { tag: 2, type: 'RollingUpdateStatefulSetStrategy', pointer: true },
       },
     },

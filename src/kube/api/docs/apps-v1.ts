@@ -103,6 +103,6 @@ StatefulSetStatus: Observed state of a StatefulSet.
   collisionCount: Number of hash collisions in revision names.
   availableReplicas: Pods that have been ready for minReadySeconds.
 StatefulSetUpdateStrategy: How pods of a StatefulSet are replaced.
-  type: RollingUpdate (the default), or OnDelete, which leaves it to you.
+  type: RollingUpdate (the default), or OnDelete, which leaves it to you. From 1.38, Recreate deletes all old pods first.
   rollingUpdate: Which, and how many at a time.
 `;

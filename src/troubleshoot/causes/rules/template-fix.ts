@@ -1,6 +1,6 @@
 // Remedies that change a pod's specification where it comes from.
 
-import { daemonsets, deployments, replicasets } from '../../../kube/api/apps/v1.gen.ts';
+import { daemonsets, deployments, replicasets, statefulsets } from '../../../kube/api/apps/v1.gen.ts';
 import { cronjobs, jobs } from '../../../kube/api/batch/v1.gen.ts';
 import { type Container, type Pod, type PodSpec, pods } from '../../../kube/api/core/v1.gen.ts';
 import { isPodReady, isPodTerminal } from '../../../kube/api/helpers/pod-status.ts';
@@ -172,6 +172,7 @@ export class Template {
       });
     }
     if (isKind(workload, daemonsets) && workload.spec.updateStrategy?.type !== 'OnDelete') return fix;
+    if (isKind(workload, statefulsets) && workload.spec.updateStrategy.type === 'Recreate') return fix;
     // Restarts long ago are no reason: deleting every replica at once would take a working database down.
     const broken = cluster
       .children(pods, workload)

@@ -5,8 +5,10 @@ import type {
   StatefulSetUpdateStrategy,
 } from '../../../../kube/api/apps/v1.gen.ts';
 import type { PodTemplateSpec, Volume } from '../../../../kube/api/core/v1.gen.ts';
+import type { VersionAndGates } from '../../../../kube/api/feature-gates.ts';
 import {
   forbiddenIf,
+  immutable,
   invalid,
   invalidIf,
   missing,
@@ -29,8 +31,9 @@ import {
   orElse,
   orEmpty,
   type Rule,
+  type Update,
   updateValidator,
-  validator,
+  validate,
   type Write,
   whenParent,
 } from '../../../../kube/api/validation/rules.ts';
@@ -44,25 +47,39 @@ const goRollingUpdate = ({ partition = 0 }: RollingUpdateStatefulSetStrategy) =>
   MaxUnavailable: null,
 });
 
-const updateStrategy = define<StatefulSetUpdateStrategy>(() =>
-  cases(
-    ({ type }) => type,
-    {
-      '': missing(),
-      OnDelete: { rollingUpdate: invalid("only allowed for updateStrategy 'RollingUpdate'", goRollingUpdate) },
-      RollingUpdate: {
-        rollingUpdate: {
-          partition: nonNegative,
-          maxUnavailable: [countOrPercent, invalidIf(isZero, 'cannot be 0'), atMost100Percent],
+type Context = Write<StatefulSet> & Pick<VersionAndGates, 'minor'>;
+
+const unknownStrategy = (choices: string) =>
+  invalid<StatefulSetUpdateStrategy, unknown, unknown>(`must be ${choices}`, ({ type, rollingUpdate }) => ({
+    Type: type,
+    RollingUpdate: rollingUpdate ? goRollingUpdate(rollingUpdate) : null,
+  }));
+
+const notRolling = define<StatefulSetUpdateStrategy>(() => ({
+  rollingUpdate: invalid("only allowed for updateStrategy 'RollingUpdate'", goRollingUpdate),
+}));
+
+const strategies = (hasRecreate: boolean) =>
+  define<StatefulSetUpdateStrategy>(() =>
+    cases(
+      ({ type }): string | undefined => type,
+      {
+        '': missing(),
+        OnDelete: notRolling,
+        ...(hasRecreate && { Recreate: notRolling }),
+        RollingUpdate: {
+          rollingUpdate: {
+            partition: nonNegative,
+            maxUnavailable: [countOrPercent, invalidIf(isZero, 'cannot be 0'), atMost100Percent],
+          },
         },
       },
-    },
-    invalid("must be 'RollingUpdate' or 'OnDelete'", ({ type, rollingUpdate }) => ({
-      Type: type,
-      RollingUpdate: rollingUpdate ? goRollingUpdate(rollingUpdate) : null,
-    })),
-  ),
-);
+      unknownStrategy(hasRecreate ? "'RollingUpdate', 'OnDelete', or 'Recreate'" : "'RollingUpdate' or 'OnDelete'"),
+    ),
+  );
+
+const allowsRecreate = (_: unknown, { minor, old }: Context) =>
+  minor >= 38 || old?.spec.updateStrategy.type === 'Recreate';
 
 /** The controller sets each pod's host name, and adds a volume for each claim template. */
 function effectiveTemplate(template: PodTemplateSpec, { volumeClaimTemplates = [] }: StatefulSetSpec): PodTemplateSpec {
@@ -77,11 +94,14 @@ const retention = orEmpty(oneOf('Retain', 'Delete'));
 /** An update cannot change these fields, so stored values may stay invalid. */
 const onCreate = <T>(part: Rule<T>): Rule<T, Write<StatefulSet>> => whenParent((_, { old }) => !old, part);
 
-const statefulSet = define<StatefulSet, Write<StatefulSet>>(() => ({
+const statefulSet = define<StatefulSet, Context>(() => ({
   spec: [
     {
       podManagementPolicy: required(matches(/^(?:OrderedReady|Parallel)$/, "must be 'OrderedReady' or 'Parallel'")),
-      updateStrategy,
+      updateStrategy: [
+        whenParent(allowsRecreate, strategies(true)),
+        whenParent((spec, context) => !allowsRecreate(spec, context), strategies(false)),
+      ],
       persistentVolumeClaimRetentionPolicy: orElse({}, { whenDeleted: retention, whenScaled: retention }),
       volumeClaimTemplates: each({ spec: onCreate(claimSpec) }),
       replicas: nonNegative,
@@ -111,16 +131,31 @@ const mutable = [
 const fixedPart = (spec: StatefulSetSpec) =>
   Object.fromEntries(Object.entries(spec).filter(([field]) => !mutable.includes(field)));
 
-export const validateStatefulSet = validator<StatefulSet>(() => statefulSet);
-export const validateStatefulSetUpdate = updateValidator<StatefulSet>(() => [
+const update = define<StatefulSet, Context & Update<StatefulSet>>(() => [
   statefulSet,
   {
-    spec: forbiddenIf(
-      (spec, _, { old }) => !deepEqual(fixedPart(spec), fixedPart(old.spec)),
-      `updates to statefulset spec for fields other than '${mutable.slice(0, -1).join("', '")}' and '${mutable.at(-1)}' are forbidden`,
-    ),
+    spec: [
+      forbiddenIf(
+        (spec, _, { old, minor }) => minor < 37 && !deepEqual(fixedPart(spec), fixedPart(old.spec)),
+        `updates to statefulset spec for fields other than '${mutable.slice(0, -1).join("', '")}' and '${mutable.at(-1)}' are forbidden`,
+      ),
+      whenParent((_, { minor }) => minor >= 37, {
+        selector: immutable(({ old }) => old.spec.selector),
+        volumeClaimTemplates: immutable(({ old }) => old.spec.volumeClaimTemplates),
+        serviceName: orElse(
+          '',
+          immutable(({ old }) => old.spec.serviceName ?? ''),
+        ),
+        podManagementPolicy: immutable(({ old }) => old.spec.podManagementPolicy),
+      }),
+    ],
   },
 ]);
+
+export const validateStatefulSet = (object: StatefulSet, { minor }: VersionAndGates) =>
+  validate(statefulSet, object, { object, old: undefined, minor });
+export const validateStatefulSetUpdate = (object: StatefulSet, old: StatefulSet, { minor }: VersionAndGates) =>
+  validate(update, object, { object, old, minor });
 
 export const validateStatefulSetStatusUpdate = updateValidator<StatefulSet>(() => ({
   status: [
