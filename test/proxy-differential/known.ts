@@ -1,4 +1,4 @@
-/** Differences that are deliberate or chance. Deliberate ones that a user can observe are also in docs/differences.md. */
+/** Differences that are deliberate or chance. Deliberate ones that a user can observe are also in differences.md. */
 
 import { BlockList } from 'node:net';
 import { deepEqual } from '../../src/kube/schema/json/equal.ts';

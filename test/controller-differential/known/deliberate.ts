@@ -1,4 +1,4 @@
-/** Where Skiff does something else on purpose. Those that a user can observe are also in docs/differences.md. */
+/** Where Skiff does something else on purpose. Those that a user can observe are also in ../differences.md. */
 
 import { deepEqual } from '../../../src/kube/schema/json/equal.ts';
 import { valueAt, withValue } from '../../differential/json-paths.ts';

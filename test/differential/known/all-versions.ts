@@ -1,4 +1,4 @@
-/** Differences that are deliberate, or that no server could match. docs/differences.md lists those that users can see. */
+/** Differences that are deliberate, or that no server could match. ../differences.md lists those that users can see. */
 
 import { deepEqual } from '../../../src/kube/schema/json/equal.ts';
 import type { Facts } from '../facts.ts';

@@ -50,7 +50,7 @@ function endsSandbox(cause: string, { pod, skiff, steps, allSteps }: Context): b
   );
 }
 
-/** Those that a user can observe are also in docs/differences.md. */
+/** Those that a user can observe are also in ../differences.md. */
 export const deliberate: readonly KnownDifference[] = [
   {
     reason: 'Some errors are worded differently, or add a remedy',
