@@ -5,8 +5,9 @@ import { parseSchedulerConfiguration } from '../../src/control-plane/scheduler/c
 import { type SchedulerOptions, startScheduler } from '../../src/control-plane/scheduler/scheduler.ts';
 import { nodes, type Pod, pods } from '../../src/kube/api/core/v1.gen.ts';
 import type { Draft } from '../../src/kube/api/machinery/resource.ts';
+import { baselineMinor } from '../../src/lib/kubernetes-version.ts';
 import { Registry } from '../../src/lib/metrics.ts';
-import { testCluster } from './controller-cluster.ts';
+import { testClusterAt } from './controller-cluster.ts';
 
 /** The text of a KubeSchedulerConfiguration with these fields. */
 export const configurationText = (fields: object): string =>
@@ -20,7 +21,9 @@ export async function testScheduler(
 ) {
   const configuration = parseSchedulerConfiguration(configurationText(fields));
   const metrics = new Registry();
-  const cluster = await testCluster((context) => startScheduler({ ...context, configuration, metrics, ...more }));
+  const cluster = await testClusterAt(more.minor ?? baselineMinor, (context) =>
+    startScheduler({ ...context, configuration, metrics, ...more }),
+  );
   const addNode = (name: string, cpu: number) =>
     cluster.create(nodes, {
       metadata: { name },

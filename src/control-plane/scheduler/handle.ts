@@ -1,3 +1,4 @@
+import { isOnByDefault } from '../../kube/api/feature-gates.ts';
 import type { KubeObject, ResourceType } from '../../kube/api/machinery/resource.ts';
 import type { InformerFactory, InformerOptions } from '../../kube/client/informer.ts';
 import { DefaultSelectors } from './cache/default-selectors.ts';
@@ -19,10 +20,9 @@ export function createHandle(
   given: Omit<OfAllProfiles, 'informers' | 'counts' | 'volumes' | 'devices' | 'selectors'>,
   informers: InformerFactory,
   onEvent: OnEvent,
-  hasTaintRules: boolean,
 ): SharedHandle {
   const volumes = new VolumeCache(informers, onEvent);
-  const devices = new DeviceCache(informers, onEvent, hasTaintRules);
+  const devices = new DeviceCache(informers, onEvent, isOnByDefault('DRADeviceTaintRules', given.minor));
   const selectors = new DefaultSelectors(informers, onEvent);
   const sources = new Set([...volumes.sources, ...devices.sources, ...selectors.sources]);
   const informer = <T extends KubeObject>(type: ResourceType<T>, options?: InformerOptions) => {

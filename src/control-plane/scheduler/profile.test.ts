@@ -86,13 +86,15 @@ test('without VolumeBinding, VolumeZone holds a pod until its immediate claim is
 test.each([
   ['the fullest', [0, 10], 'tight'],
   ['the emptiest', [10, 0], 'roomy'],
-])('the shape of VolumeBinding can prefer %s volume or pool', async (_, [empty, full], expected) => {
-  const shape = [
-    { utilization: 0, score: empty },
-    { utilization: 100, score: full },
-  ];
+  ['by default from 1.37 the emptiest', [], 'roomy'],
+])('the shape of VolumeBinding can prefer %s volume or pool', async (_, scores, expected) => {
+  const shape = scores.map((score, i) => ({ utilization: 100 * i, score }));
   const sizes = Object.entries({ tight: '2Gi', roomy: '10Gi' });
-  const startScoring = () => start({}, { tight: 1, roomy: 1 }, [{ name: 'VolumeBinding', args: { shape } }]);
+  // The other scores favour the node with more CPUs.
+  const startScoring = () =>
+    shape.length > 0
+      ? start({}, { tight: 1, roomy: 1 }, [{ name: 'VolumeBinding', args: { shape } }])
+      : testScheduler({}, { tight: 5, roomy: 4 }, { minor: 37 });
   await using withVolumes = await startScoring();
   await using withPools = await startScoring();
   await withPools.create(csidrivers, { metadata: { name: 'disk.test' }, spec: { storageCapacity: true } });

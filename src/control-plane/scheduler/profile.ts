@@ -30,13 +30,15 @@ export function createProfile(configuration: ProfileConfiguration, handle: Handl
   const { length } = names.queueSort;
   if (length !== 1)
     throw new ConfigurationError(`only one queue sort plugin required for ${profile}, but got ${length}`);
-  if (names.bind.length === 0) throw new ConfigurationError(`at least one bind plugin is needed for ${profile}`);
+  if (!names.bind.some((name) => hasPoint(named(name), 'bind')))
+    throw new ConfigurationError(`at least one bind plugin is needed for ${profile}`);
   for (const [name, plugin] of made) made.set(name, withoutDisabled(plugin, name, names));
   return {
     schedulerName,
     percentageOfNodesToScore,
     plugins: byExtensionPoint((point) => names[point].map(named).filter((plugin) => hasPoint(plugin, point))),
     weights: Object.fromEntries(names.score.map((name) => [named(name).name, scoreWeight(plugins, name)])),
+    preemptsForResizes: [names.filter, names.bind].every((point) => point.includes('DeferredPodScheduling')),
   };
 }
 

@@ -1,7 +1,7 @@
 import { isFederationTemplate } from '../../kube/api/contracts/federation-template.ts';
 import type { Pod } from '../../kube/api/core/v1.gen.ts';
 import { pods } from '../../kube/api/core/v1.gen.ts';
-import { defaultGates, type FeatureGates } from '../../kube/api/feature-gates.ts';
+import { defaultGates, type FeatureGates, isOnByDefault } from '../../kube/api/feature-gates.ts';
 import type { Client } from '../../kube/client/client.ts';
 import type { InformerFactory } from '../../kube/client/informer.ts';
 import type { EventRecorder } from '../../kube/client/recorder.ts';
@@ -10,6 +10,7 @@ import { GuardedWork, templateOf } from '../../kube/client/work-guard.ts';
 import type { NodeLiveness } from '../../kube/component-base/node-tunnel.ts';
 import type { Clock } from '../../lib/async/clock.ts';
 import { timeSlices } from '../../lib/async/time-slices.ts';
+import { baselineMinor, type Minor } from '../../lib/kubernetes-version.ts';
 import type { Logger } from '../../lib/log.ts';
 import type { Registry } from '../../lib/metrics.ts';
 import { Binder } from './binder.ts';
@@ -29,6 +30,7 @@ import { createHandle, type SharedHandle } from './handle.ts';
 import { PodGroupScheduling } from './pod-group-scheduling.ts';
 import { createProfile } from './profile.ts';
 import { SchedulingQueue } from './queue/scheduling-queue.ts';
+import { ResizePreemption } from './resize-preemption.ts';
 import { Framework } from './runtime/framework.ts';
 
 export interface SchedulerOptions {
@@ -40,10 +42,10 @@ export interface SchedulerOptions {
   /** In [0, 1). */
   readonly random?: () => number;
   readonly configuration?: SchedulerConfiguration;
-  /** The feature gates that are on. Default: those of the baseline version. */
+  /** The feature gates that are on. Default: those of the version. */
   readonly gates?: FeatureGates;
-  /** Whether the cluster serves DeviceTaintRules. */
-  readonly hasTaintRules?: boolean;
+  /** The cluster's version. Default: the baseline. */
+  readonly minor?: Minor;
   /** If given, pods are kept off nodes that do not answer, as far as other nodes fit. */
   readonly liveness?: NodeLiveness;
   /** No metrics are recorded if absent. */
@@ -76,6 +78,7 @@ class Scheduler implements RunningScheduler {
   readonly #groupScheduling: PodGroupScheduling | undefined;
   /** Absent without extenders. */
   readonly #extenderScheduling: ExtenderScheduling | undefined;
+  readonly #resizes: ResizePreemption | undefined;
   readonly #guarded: GuardedWork | undefined;
   #scheduled = false;
   #ready = false;
@@ -83,7 +86,7 @@ class Scheduler implements RunningScheduler {
 
   constructor(options: SchedulerOptions) {
     const { client, informers, clock, log, random = Math.random, configuration = defaultConfiguration } = options;
-    const { gates = defaultGates() } = options;
+    const { minor = baselineMinor, gates = defaultGates(minor) } = options;
     this.#metrics = options.metrics && new SchedulerMetrics(options.metrics, () => this.#queue.pending());
     this.#guarded = GuardedWork.create((key) => {
       const { namespace, name } = splitKey(key);
@@ -93,6 +96,7 @@ class Scheduler implements RunningScheduler {
     const waitingPods = new WaitingPods(clock);
     const podGroups = new PodGroups();
     const given = {
+      minor,
       client,
       clock,
       log,
@@ -109,7 +113,7 @@ class Scheduler implements RunningScheduler {
       // Running informers replay their objects synchronously, before the queue exists.
       if (this.#queue) this.#queue.onEvent(event, concerns);
     };
-    this.#ofPlugins = createHandle(given, informers, onEvent, options.hasTaintRules ?? false);
+    this.#ofPlugins = createHandle(given, informers, onEvent);
     const rotation = { next: 0 };
     this.#profiles = new Map(
       configuration.profiles.map((profile) => {
@@ -181,12 +185,16 @@ class Scheduler implements RunningScheduler {
       onGone: (pod) => this.#binder.abort(pod.metadata.uid),
       onNodeDeleted: (name) => this.#binder.onNodeDeleted(name),
     });
+    this.#resizes = isOnByDefault('InPlacePodVerticalScalingSchedulerPreemption', minor)
+      ? new ResizePreemption({ ...steps, informers })
+      : undefined;
     // Before the informers sync, nodes would look empty or be missing.
     void Promise.all([this.#handlers.hasSynced, this.#ofPlugins.hasSynced()]).then(
       () => {
         if (this.#stopped) return;
         this.#ready = true;
         this.#groupScheduling?.completeInterrupted();
+        this.#resizes?.start();
         this.#wake();
       },
       () => {},
@@ -201,7 +209,7 @@ class Scheduler implements RunningScheduler {
     this.#ofPlugins.stop();
     this.#binder.stop();
     this.#extenderScheduling?.stop();
-    await Promise.all(this.#writes);
+    await Promise.all([...this.#writes, this.#resizes?.stop()]);
   }
 
   /** Undefined for pods of other schedulers. */

@@ -138,7 +138,7 @@ export function startWithOwnInformers(
 const VERSION_TIMEOUT_MS = 5000;
 const VERSION_RETRY_MS = 2000;
 
-type ClusterFeatures = Pick<SchedulerOptions, 'gates' | 'hasTaintRules'>;
+type ClusterFeatures = Pick<SchedulerOptions, 'gates' | 'minor'>;
 
 /** Scheduling for a guessed version could ignore what the cluster's own has, such as DeviceTaintRules. */
 function startOnceKnown(
@@ -178,7 +178,7 @@ async function clusterFeatures(
     log.warn(`scheduling is blocked until the cluster's version can be read: ${messageOf(error)}`),
   );
   if (!minor) return undefined;
-  const { gates, serves, unsupported } = readFeatureFlags(flags, minor);
+  const { gates, unsupported } = readFeatureFlags(flags, minor);
   warnOfUnsupportedGates(unsupported, log);
-  return { gates, hasTaintRules: serves('resource.k8s.io', 'v1', 'devicetaintrules') };
+  return { gates, minor };
 }

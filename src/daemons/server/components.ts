@@ -240,7 +240,7 @@ async function scheduler(context: Context): Promise<Running | undefined> {
       liveness,
       metrics,
       gates: features.gates,
-      hasTaintRules: features.serves('resource.k8s.io', 'v1', 'devicetaintrules'),
+      minor: features.minor,
     }),
   );
   if (context.shared && configuration?.leaderElection.leaderElect === false)

@@ -75,6 +75,8 @@ export async function createNodeManagers(core: KubeletCore, port = DEFAULT_PORT)
     infeasible: (pod, granted) => cpus.resizeRefusal(pod, granted),
     pressure: (pod) => shutdown.refusal() ?? eviction.refuses(pod),
     onChange: (uid) => workers.wake(uid),
+    onDeferred: (uid) => statuses.deferredAgain(uid),
+    hasResizePreemption: () => core.version.minor >= 38,
   });
   const [pullRecords, emulation] = await Promise.all([openPullRecords(core), findEmulation(core)]);
   const garbage = createGarbageCollector(core, pullRecords);

@@ -17,7 +17,6 @@ import {
   withExtenderResults,
 } from '../../control-plane/scheduler/exports.ts';
 import { namespaces, nodes, type Pod, pods } from '../../kube/api/core/v1.gen.ts';
-import { isOnByDefault } from '../../kube/api/feature-gates.ts';
 import { isPodTerminal } from '../../kube/api/helpers/pod-status.ts';
 import type { Client } from '../../kube/client/client.ts';
 import { readClusterMinor } from '../../kube/client/cluster-version.ts';
@@ -105,7 +104,7 @@ async function readCluster(
   configuration: ProfileConfiguration,
   without: Pod,
 ): Promise<{ readonly profile: Profile; readonly cache: Cache }> {
-  const hasTaintRules = isOnByDefault('DRADeviceTaintRules', await readClusterMinor(client));
+  const minor = await readClusterMinor(client);
   const { promise: failure, reject: onSyncError } = Promise.withResolvers<never>();
   const informers = new InformerFactory(client, { clock, log, onSyncError });
   const all = {
@@ -116,8 +115,8 @@ async function readCluster(
   const cache = new Cache();
   const waitingPods = new WaitingPods(clock);
   const idle = { activate() {}, cancelBinding: () => false };
-  const given = { client, clock, log, cache, waitingPods, metrics: undefined, random: Math.random, ...idle };
-  const { handle, hasSynced, stop } = createHandle(given, informers, () => {}, hasTaintRules);
+  const given = { minor, client, clock, log, cache, waitingPods, metrics: undefined, random: Math.random, ...idle };
+  const { handle, hasSynced, stop } = createHandle(given, informers, () => {});
   try {
     const profile = createProfile(configuration, { ...handle, schedulerName: configuration.schedulerName, recorder });
     informers.start();

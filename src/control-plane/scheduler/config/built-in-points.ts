@@ -32,6 +32,7 @@ export const builtInPoints: ReadonlyMap<string, Points> = new Map(
     ImageLocality: ['score'],
     DefaultBinder: ['bind'],
     NodeDeclaredFeatures: filtering,
+    DeferredPodScheduling: [...filtering, 'bind'],
     GangScheduling: ['preEnqueue', 'reserve', 'permit'],
   }),
 );

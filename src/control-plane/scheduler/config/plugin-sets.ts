@@ -40,7 +40,8 @@ const defaults: readonly EnabledPlugin[] = [
   { name: 'ImageLocality', weight: 1 },
   { name: 'DefaultBinder' },
   { name: 'NodeDeclaredFeatures' },
-  // A no-op unless its feature gate is on.
+  // No-ops unless their feature gates are on.
+  { name: 'DeferredPodScheduling' },
   { name: 'GangScheduling' },
 ];
 

@@ -75,6 +75,8 @@ export const registry: ReadonlyMap<string, ConfigurePlugin> = new Map(
     ImageLocality: plain(imageLocality),
     DefaultBinder: plain(defaultBinder),
     NodeDeclaredFeatures: plain(() => nodeDeclaredFeatures),
+    // It only switches resize-preemption.ts on.
+    DeferredPodScheduling: plain(() => ({ name: 'DeferredPodScheduling' })),
     GangScheduling: plain(gangScheduling),
   }),
 );

@@ -87,7 +87,7 @@ function compare(seed: number): Judgement[] {
       balancedAllocation(args),
       podTopologySpread({ counts: cache.counts, selectors }),
       interPodAffinity(cache),
-      imageLocality({ cache }),
+      imageLocality({ cache, minor: 36 }),
       nodeDeclaredFeatures,
     ),
   );

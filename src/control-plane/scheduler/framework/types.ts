@@ -4,6 +4,7 @@ import type { InformerFactory } from '../../../kube/client/informer.ts';
 import type { EventRecorder } from '../../../kube/client/recorder.ts';
 import type { Clock } from '../../../lib/async/clock.ts';
 import type { Steps } from '../../../lib/async/steps.ts';
+import type { Minor } from '../../../lib/kubernetes-version.ts';
 import type { Logger } from '../../../lib/log.ts';
 import type { Cache } from '../cache/cache.ts';
 import type { DefaultSelectors } from '../cache/default-selectors.ts';
@@ -57,6 +58,8 @@ export const byExtensionPoint = <T>(at: (point: ExtensionPoint) => T): Readonly<
 export interface Handle {
   /** The scheduler name of the plugin's profile. */
   readonly schedulerName: string;
+  /** The cluster's Kubernetes version. */
+  readonly minor: Minor;
   readonly client: Client;
   /** Scheduling waits for the informers requested during plugin construction to sync. */
   readonly informers: Pick<InformerFactory, 'informer'>;
@@ -288,6 +291,8 @@ export interface Profile {
   readonly plugins: Readonly<Record<ExtensionPoint, readonly AnyPlugin[]>>;
   /** Score weights by plugin name; the default is 1. */
   readonly weights: Readonly<Record<string, number>>;
+  /** Whether DeferredPodScheduling is enabled. */
+  readonly preemptsForResizes?: boolean;
 }
 
 export const hasPoint = (plugin: AnyPlugin, point: ExtensionPoint): boolean =>

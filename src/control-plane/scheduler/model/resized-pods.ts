@@ -31,7 +31,10 @@ export function isScaledDown(before: Pod, after: Pod): boolean {
   return now.milliCpu < then.milliCpu || now.memory < then.memory;
 }
 
-function effective(pod: Pod): Pod {
+/** What the kubelet has allocated to a pod, without a pending resize. */
+export const heldRequests = (pod: Pod): Resources => podRequests(effective(pod, true));
+
+function effective(pod: Pod, ignoresSpec = false): Pod {
   const { spec, status } = pod;
   const isInfeasible = status.conditions?.some(
     ({ type, reason }) => type === 'PodResizePending' && reason === 'Infeasible',
@@ -42,7 +45,7 @@ function effective(pod: Pod): Pod {
   ) => {
     if (!resources) return wanted;
     const held = maxResources(resources.requests ?? {}, allocatedResources);
-    return { requests: isInfeasible ? held : maxResources(held, wanted?.requests ?? {}) };
+    return { requests: ignoresSpec || isInfeasible ? held : maxResources(held, wanted?.requests ?? {}) };
   };
   const all = [...(status.initContainerStatuses ?? []), ...(status.containerStatuses ?? [])];
   const statuses = new Map(all.toReversed().map((one) => [one.name, one]));

@@ -65,7 +65,13 @@ export class DefaultPreemption implements PostFilterPlugin {
     const notEligible = 'preemption: not eligible due to';
     if (pod.pod.spec.preemptionPolicy === 'Never') return { message: `${notEligible} preemptionPolicy=Never.` };
     const coming = this.#pendingPreemption(pod, unplaced);
-    if (coming) return { message: `${notEligible} a terminating pod on the nominated node.`, coming };
+    // Only a deferred resize makes a bound pod preempt.
+    const isResize = !!pod.pod.spec.nodeName;
+    if (coming)
+      return {
+        message: `${notEligible} a terminating pod on the ${isResize ? 'assigned' : 'nominated'} node.`,
+        coming,
+      };
     const { nodes, resolvable, refusal, sort } = unplaced;
     const { minCandidateNodesPercentage, minCandidateNodesAbsolute } = this.#args;
     const share = Math.floor((resolvable.length * minCandidateNodesPercentage) / 100);
@@ -78,8 +84,12 @@ export class DefaultPreemption implements PostFilterPlugin {
       if (best) return { nominated: best.node, victims: best.victims, make: () => void this.#evictVictims(pod, best) };
       const reasons = new Map(found.reasons)
         .set(NO_VICTIMS, (found.reasons.get(NO_VICTIMS) ?? 0) + found.candidates.length)
-        .set('Preemption is not helpful for scheduling', nodes.length - resolvable.length);
-      const parts = [...reasons].flatMap(([reason, count]) => (count > 0 ? `${count} ${reason}` : [])).sort();
+        .set(
+          `Preemption is not helpful for ${isResize ? 'pod resize' : 'scheduling'}`,
+          nodes.length - resolvable.length,
+        );
+      const worded = (reason: string) => (isResize ? reason.replace('incoming pod', 'pod resize') : reason);
+      const parts = [...reasons].flatMap(([reason, count]) => (count > 0 ? `${count} ${worded(reason)}` : [])).sort();
       return {
         message: `preemption: 0/${nodes.length} nodes are available: ${parts.join(', ')}.`,
         clearsNomination: true,
@@ -104,7 +114,9 @@ export class DefaultPreemption implements PostFilterPlugin {
   }
 
   #pendingPreemption(pod: PodInfo, { resolvable }: UnschedulablePod): Nomination | undefined {
-    const node = this.#handle.cache.nominatedNode(pod.pod.metadata.uid);
+    const { cache } = this.#handle;
+    const { spec, metadata } = pod.pod;
+    const node = spec.nodeName ? cache.node(spec.nodeName) : cache.nominatedNode(metadata.uid);
     if (!node || !resolvable.includes(node)) return undefined;
     const leaves = (other: PodInfo) =>
       priorityOf(other) < priorityOf(pod) && (this.#leaving.has(other.pod.metadata.uid) || isPreempted(other.pod));

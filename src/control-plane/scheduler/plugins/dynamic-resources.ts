@@ -54,7 +54,7 @@ export interface DynamicResourcesArgs {
  * https://kubernetes.io/docs/concepts/scheduling-eviction/dynamic-resource-allocation/
  */
 export function dynamicResources(
-  { client, clock, devices, recorder, log }: Pick<Handle, 'client' | 'clock' | 'devices' | 'recorder' | 'log'>,
+  { client, clock, devices, recorder, log, minor }: Pick<Handle, 'client' | 'clock' | 'devices' | 'recorder' | 'log' | 'minor'>,
   { filterTimeoutMs, bindingTimeoutMs }: DynamicResourcesArgs,
 ): AnyPlugin {
   const timeoutMs = filterTimeoutMs || Number.POSITIVE_INFINITY;
@@ -120,7 +120,7 @@ export function dynamicResources(
       const attempt = attemptOf(state);
       // If another plugin rejected the pod first, kube-scheduler finds no cycle state, reports "not found" and stops.
       if (refusedBy !== undefined && refusedBy !== plugin) return { message: 'not found', isFinal: true };
-      if (!attempt) return { message: 'no new claims to deallocate' };
+      if (!attempt) return { message: minor >= 37 ? '' : 'no new claims to deallocate' };
       const isIdle = ({ status: { reservedFor = [] } }: ResourceClaim) =>
         reservedFor.every(({ uid }) => uid === pod.metadata.uid);
       const idle = [...attempt.unavailable].find(isIdle);
@@ -128,7 +128,7 @@ export function dynamicResources(
         inBackground(pod, deallocateClaim(client, idle));
         return { message: 'deallocation of ResourceClaim completed' };
       }
-      if (!attempt.leftover) return { message: 'still not schedulable' };
+      if (!attempt.leftover) return { message: minor >= 37 ? '' : 'still not schedulable' };
       inBackground(pod, deleteClaim(client, attempt.leftover));
       return { message: 'deletion of ResourceClaim completed' };
     },

@@ -10,7 +10,7 @@ const mostPerContainer = 1000 * mebibyte;
  * Prefers nodes that have the pod's images. An image's size is weighted by the share of nodes that have it, so that
  * pods do not pile up on the first node that pulled it.
  */
-export function imageLocality({ cache }: Pick<Handle, 'cache'>) {
+export function imageLocality({ cache, minor }: Pick<Handle, 'cache' | 'minor'>) {
   /** Cached by image until a node changes, and only for images that some node has. */
   const shares = new Map<string, number>();
   let version = -1;
@@ -34,9 +34,11 @@ export function imageLocality({ cache }: Pick<Handle, 'cache'>) {
       return nodes.some(({ images }) => common(wanted, images).length > 0) ? undefined : 'Skip';
     },
     score(_state, { pod }, nodes, scores) {
-      const wanted = countsOf(imagesOf(pod));
-      // Image volumes add to the sum, but not to its limit.
-      const most = mostPerContainer * (pod.spec.containers.length + (pod.spec.initContainers?.length ?? 0));
+      const images = imagesOf(pod);
+      const wanted = countsOf(images);
+      // Before 1.37, image volumes add to the sum but not to its limit.
+      const containers = pod.spec.containers.length + (pod.spec.initContainers?.length ?? 0);
+      const most = mostPerContainer * (minor >= 37 ? images.length : containers);
       nodes.forEach((node, i) => {
         let sum = 0;
         for (const image of common(wanted, node.images))

@@ -4,6 +4,7 @@ import {
   persistentvolumeclaims,
   persistentvolumes,
 } from '../../../kube/api/core/v1.gen.ts';
+import { isOnByDefault } from '../../../kube/api/feature-gates.ts';
 import { isFullyBound, reserveFor, volumeAnnotations } from '../../../kube/api/helpers/persistent-volumes.ts';
 import { withAnnotations } from '../../../kube/api/machinery/annotations.ts';
 import { keyOf } from '../../../kube/client/store.ts';
@@ -24,10 +25,15 @@ import { scoreStorage } from './storage-scoring.ts';
 const name = 'VolumeBinding';
 const needsKey = `${name}/needs`;
 
+const mostFree: readonly UtilizationPoint[] = [
+  { utilization: 0, score: 10 },
+  { utilization: 100, score: 0 },
+];
+
 export interface VolumeBindingArgs {
   /** How long a pod waits for its volumes before it is rescheduled. */
   readonly bindTimeoutSeconds: number;
-  /** Scores nodes by how full the pod's claims would make their storage. Without it, the plugin does not score. */
+  /** Scores nodes by how full the pod's claims would make their storage. Before 1.37 it has no default. */
   readonly shape?: readonly UtilizationPoint[];
 }
 
@@ -36,8 +42,11 @@ export interface VolumeBindingArgs {
  * https://kubernetes.io/docs/concepts/storage/storage-classes/#volume-binding-mode
  */
 export function volumeBinding(
-  { client, clock, volumes: cache }: Pick<Handle, 'client' | 'clock' | 'volumes'>,
-  { bindTimeoutSeconds, shape }: VolumeBindingArgs,
+  { client, clock, minor, volumes: cache }: Pick<Handle, 'client' | 'clock' | 'minor' | 'volumes'>,
+  {
+    bindTimeoutSeconds,
+    shape = isOnByDefault('StorageCapacityScoring', minor) ? mostFree : undefined,
+  }: VolumeBindingArgs,
 ): AnyPlugin {
   return {
     name,

@@ -5,7 +5,7 @@ import type { Steps } from '../../../lib/async/steps.ts';
 import type { Cache } from '../cache/cache.ts';
 import type { NodeInfo } from '../cache/node-info.ts';
 import type { ProfileMetrics } from '../framework/metrics.ts';
-import { isTransient } from '../framework/status.ts';
+import { isTransient, type Status } from '../framework/status.ts';
 import type { AnyPlugin, Nomination, NoNomination, Profile, QueuedPodInfo, Review } from '../framework/types.ts';
 import { CycleState } from '../model/cycle-state.ts';
 import type { ClusterEvent } from '../model/events.ts';
@@ -62,6 +62,7 @@ export class Framework {
   readonly schedulerName: string;
   readonly recorder: EventRecorder;
   readonly metrics: ProfileMetrics | undefined;
+  readonly preemptsForResizes: boolean;
   readonly #options: FrameworkOptions;
   readonly #compiled: CompiledProfile;
   readonly #rankings: Rankings;
@@ -72,6 +73,7 @@ export class Framework {
     this.schedulerName = options.profile.schedulerName;
     this.recorder = options.recorder;
     this.metrics = options.metrics;
+    this.preemptsForResizes = options.profile.preemptsForResizes ?? false;
     this.#compiled = compileProfile(options.profile);
     this.#rankings = new Rankings(this.#compiled, options.cache);
     const all = Object.values(options.profile.plugins).flat();
@@ -220,6 +222,22 @@ export class Framework {
       if ('nominated' in result) break;
     }
     return { ...combine(message, results), isTransient: hasTimedOut };
+  }
+
+  /** Runs DefaultPreemption alone, on the node of a pod whose resize `refusal` rejects with `failure`. */
+  *preemptForResize(
+    info: PodInfo,
+    node: NodeInfo,
+    failure: Status,
+    refusal: (node: NodeInfo) => Status | undefined,
+  ): Steps<PostFilterResult> {
+    const message = `0/1 nodes are available: ${failure.reasons.map((reason) => `1 ${reason}`).join(', ')}.`;
+    const resolvable = failure.code === 'Unschedulable' ? [node] : [];
+    const unplaced = { nodes: [node], resolvable, refusal, state: new CycleState(), refusedBy: undefined };
+    const answer = this.#compiled.postFilter
+      .find(({ name }) => name === 'DefaultPreemption')
+      ?.postFilter(info, unplaced);
+    return combine(message, answer ? [Symbol.iterator in answer ? yield* answer : answer] : []);
   }
 }
 

@@ -27,6 +27,10 @@ export interface AllocationOptions {
   readonly infeasible?: (pod: Pod, granted: Pod) => string | undefined;
   /** Called when a pod's allocation or resize conditions change. */
   readonly onChange: (uid: string) => void;
+  /** Called each time a resize is deferred. */
+  readonly onDeferred?: (uid: string) => void;
+  /** Whether the scheduler preempts for deferred resizes. */
+  readonly hasResizePreemption?: () => boolean;
 }
 
 /** Intervals of the periodic retry of deferred resizes. */
@@ -235,6 +239,7 @@ export class AllocationManager {
         const message = resizeMessage(`Pod resize ${refusal.reason}`, pod, generation, refusal.message);
         recorder.event(pod, 'Warning', `Resize${state}`, message);
       }
+      if (!infeasible) this.#options.onDeferred?.(uid);
       return false;
     }
     this.#set(uid, { ...known, allocated: allocationOf(pod) });
@@ -266,6 +271,8 @@ export class AllocationManager {
     const rank = (pod: Pod): readonly number[] => [
       requestsMore(pod, this.allocated(pod)) ? 1 : 0,
       -(pod.spec.priority ?? 0),
+      // A pod that never preempts must not take the room for which another has preempted.
+      pod.spec.preemptionPolicy === 'Never' && this.#options.hasResizePreemption?.() ? 1 : 0,
       podQosClass(pod) === 'Guaranteed' ? 0 : 1,
       waiting(pod),
     ];

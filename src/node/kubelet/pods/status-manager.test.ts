@@ -1,6 +1,7 @@
 import { beforeEach, expect, it } from 'vitest';
 import { type CoreFixture, coreFixture } from '../../../../test/support/core-fixture.ts';
 import { type PodStatus, pods } from '../../../kube/api/core/v1.gen.ts';
+import { RESIZE_EVALUATED } from '../../../kube/api/helpers/deferred-resize.ts';
 import { silent } from '../../../lib/log.ts';
 import { container } from '../container/fixtures.testing.ts';
 import { StatusManager } from './status-manager.ts';
@@ -53,4 +54,22 @@ it('writes a reverted status although the stale informer copy already matches it
   await settled();
   manager.set(stale, running);
   expect((await settled()).status).toEqual(stale.status);
+});
+
+it("removes the scheduler's evaluation of a resize once that is deferred again or no longer", async () => {
+  const deferred = { type: 'PodResizePending', status: 'True', reason: 'Deferred' };
+  const evaluate = async () =>
+    manager.observe(await overwrite({ conditions: [{ ...RESIZE_EVALUATED, status: 'True' }] }));
+  const types = async () => (await settled()).status.conditions?.map(({ type }) => type).sort();
+  const pod = await settled();
+  manager.set(pod, { ...running, conditions: [ready, deferred] });
+  await settled();
+  await evaluate();
+  expect(await types()).toEqual(['PodResizePending', 'Ready', 'SchedulerEvaluationCompleted']);
+  manager.deferredAgain(pod.metadata.uid);
+  expect(await types()).toEqual(['PodResizePending', 'Ready']);
+  await evaluate();
+  expect(await types()).toEqual(['PodResizePending', 'Ready', 'SchedulerEvaluationCompleted']);
+  manager.set(await settled(), running);
+  expect(await types()).toEqual(['Ready']);
 });

@@ -1,4 +1,5 @@
 import { type Pod, type PodStatus, pods } from '../../../kube/api/core/v1.gen.ts';
+import { isResizeDeferred, isResizeEvaluation } from '../../../kube/api/helpers/deferred-resize.ts';
 import { isPodTerminal } from '../../../kube/api/helpers/pod-status.ts';
 import { ApiError, isConflict, isNotFound } from '../../../kube/api/machinery/errors.ts';
 import type { Client } from '../../../kube/client/client.ts';
@@ -26,7 +27,9 @@ interface Entry {
   pod: Pod;
   status: PodStatus;
   /** The last status sent, and the pod that the API server had afterwards. */
-  sent?: { readonly status: PodStatus; readonly result: Pod };
+  sent?: { readonly status: PodStatus; readonly result: Pod; readonly isRejected?: true };
+  /** Whether the resize was deferred again after the scheduler had found room for it. */
+  isDeferredAgain?: boolean;
   writing?: Promise<void>;
 }
 
@@ -61,7 +64,7 @@ export class StatusManager {
     if (!entry) return isStaticPod(pod) ? withStatusOf(this.#mirrorOf(pod), pod) : pod;
     const own = entry.status.conditions ?? [];
     const others = pod.status?.conditions?.filter(
-      ({ type }) => !OWN_CONDITIONS.has(type) && !own.some((c) => c.type === type),
+      (one) => !OWN_CONDITIONS.has(one.type) && !isResizeEvaluation(one) && !own.some((c) => c.type === one.type),
     );
     // A terminal phase is final, whoever set it.
     const { phase, reason, message } = endedElsewhere(pod, entry.status) ? pod.status : entry.status;
@@ -98,6 +101,14 @@ export class StatusManager {
     });
   }
 
+  /** Makes the scheduler evaluate a resize again, if it has done so before. */
+  deferredAgain(uid: string): void {
+    const entry = this.#entries.get(uid);
+    if (!entry || !latest(entry).status.conditions?.some(isResizeEvaluation)) return;
+    entry.isDeferredAgain = true;
+    this.observe(entry.pod);
+  }
+
   /** Resolves when the latest status has been written or abandoned. */
   async flush(uid: string): Promise<void> {
     await this.#entries.get(uid)?.writing;
@@ -129,17 +140,21 @@ export class StatusManager {
       try {
         const patch = {
           type: 'strategic',
-          body: { metadata: { uid: podUid(known) }, status: patchBody(status, known.status) },
+          body: {
+            metadata: { uid: podUid(known) },
+            status: patchBody(status, known.status, hasStaleEvaluation(entry)),
+          },
         } as const;
         const result = await this.#client.resource(pods).patch(namespace, name, patch, { subresource: 'status' });
         entry.sent = { status, result };
+        entry.isDeferredAgain &&= result.status.conditions?.some(isResizeEvaluation);
         if (same(entry.status, status)) return;
       } catch (error) {
         const isGone = isNotFound(error) || (isConflict(error) && /uid/i.test(error.message));
         const isInvalid = error instanceof ApiError && (error.code === 422 || error.code === 400);
         if (isInvalid) this.#log.error({ ...about, err: error }, 'the API server rejected a pod status');
         if (isGone || isInvalid) {
-          entry.sent = { status, result: known };
+          entry.sent = { status, result: known, isRejected: true };
           return;
         }
         if (retry === INITIAL_RETRY_MS)
@@ -163,10 +178,15 @@ const latest = ({ pod, sent }: Entry): Pod => (sent && !isNewer(pod, sent.result
 const endedElsewhere = (pod: Pod, status: PodStatus): boolean =>
   isPodTerminal(pod) && !isPodTerminal({ ...pod, status });
 
+const hasStaleEvaluation = (entry: Entry): boolean =>
+  !!latest(entry).status.conditions?.some(isResizeEvaluation) &&
+  (entry.isDeferredAgain || !isResizeDeferred(entry.status));
+
 function needsWrite(entry: Entry): boolean {
   const { sent, status } = entry;
   const pod = latest(entry);
   if (endedElsewhere(pod, status)) return false;
+  if (!sent?.isRejected && hasStaleEvaluation(entry)) return true;
   // The server normalizes what it stores, so an untouched status is compared with what was sent.
   if (sent && deepEqual(pod.status, sent.result.status)) return !same(status, sent.status);
   const isOwn = (type: string) => OWN_CONDITIONS.has(type) || status.conditions?.some((c) => c.type === type);
@@ -176,9 +196,11 @@ function needsWrite(entry: Entry): boolean {
 /**
  * A strategic merge patch of all kubelet-owned fields. It sets absent fields to null and deletes obsolete conditions.
  */
-function patchBody(status: PodStatus, before: PodStatus | undefined): object {
+function patchBody(status: PodStatus, before: PodStatus | undefined, dropsEvaluation: boolean): object {
   const gone = (before?.conditions ?? []).filter(
-    ({ type }) => OWN_CONDITIONS.has(type) && !status.conditions?.some((c) => c.type === type),
+    (one) =>
+      (OWN_CONDITIONS.has(one.type) || (dropsEvaluation && isResizeEvaluation(one))) &&
+      !status.conditions?.some((c) => c.type === one.type),
   );
   return {
     ...status,

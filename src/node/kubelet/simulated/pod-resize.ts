@@ -1,4 +1,5 @@
 import type { ContainerStatus, Pod, PodCondition, PodStatus } from '../../../kube/api/core/v1.gen.ts';
+import { isResizeEvaluation } from '../../../kube/api/helpers/deferred-resize.ts';
 import { formatTime } from '../../../kube/schema/scalars/time.ts';
 import { lookupBy } from '../../../lib/collections/lookup.ts';
 import { withAllocation } from '../allocation/allocation.ts';
@@ -37,7 +38,7 @@ export function resizeStep(pod: Pod, refuse: () => string | undefined, now: numb
   const { metadata, spec, status } = pod;
   const { conditions = [], observedGeneration } = status;
   const { generation = 0 } = metadata;
-  const others = conditions.filter((condition) => !ofResizes(condition));
+  const others = conditions.filter((condition) => !ofResizes(condition) && !isResizeEvaluation(condition));
   const before = conditions.find((condition) => ofResizes(condition) && condition.observedGeneration === generation);
   const condition = (type: Type, why: Pick<PodCondition, 'reason' | 'message'> = {}): PodCondition => {
     const at = formatTime(now);
