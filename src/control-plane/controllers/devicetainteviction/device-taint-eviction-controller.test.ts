@@ -110,7 +110,11 @@ test('a DeviceTaintRule previews its evictions with the effect None, and reports
   await user('later', 'gpu-0', { key: 'broken', operator: 'Exists', tolerationSeconds: 60 });
   await user('elsewhere', 'gpu-1');
   await rule('None', { driver, device: 'gpu-0' });
-  expect(await progress()).toEqual([expect.stringContaining('NoEffect: NoExecute would evict 2 pods in 1 namespace.')]);
+  expect(await progress()).toEqual([
+    expect.stringContaining(
+      'NoEffect: 1 published device selected. 2 allocated devices selected. 2 pods would be evicted in 1 namespace if',
+    ),
+  ]);
   await cluster.advance(120_000);
   await cluster.update(devicetaintrules, 'rule', (old) => ({
     ...old,
@@ -118,11 +122,13 @@ test('a DeviceTaintRule previews its evictions with the effect None, and reports
   }));
   await cluster.advance(5000);
   expect([await going('p'), await going('later')]).toEqual([true, false]);
-  expect(await progress()).toEqual([expect.stringContaining('PodsPendingEviction: 1 pod in 1 namespace')]);
+  expect(await progress()).toEqual([
+    expect.stringContaining('PodsPendingEviction: 1 pod needs to be evicted in 1 namespace.'),
+  ]);
   await cluster.advance(55_000);
   await cluster.advance(5000);
   expect([await going('later'), await going('elsewhere')]).toEqual([true, false]);
-  expect(await progress()).toEqual(['Completed: 2 pods evicted since the controller started.']);
+  expect(await progress()).toEqual(['Completed: 2 pods evicted since starting the controller.']);
 });
 
 test('deleting a DeviceTaintRule cancels its evictions, and one without a selector evicts nothing', async () => {

@@ -1,13 +1,19 @@
 import type { Pod } from '../../../kube/api/core/v1.gen.ts';
+import { selectsDevice } from '../../../kube/api/helpers/device-taint-rules.ts';
 import { isReservedForPod } from '../../../kube/api/helpers/resource-claims.ts';
 import { findCondition, hasCondition, setCondition } from '../../../kube/api/machinery/conditions.ts';
-import { type DeviceTaintRule, devicetaintrules, type ResourceClaim } from '../../../kube/api/resource/v1.gen.ts';
+import {
+  type DeviceTaintRule,
+  devicetaintrules,
+  type ResourceClaim,
+  resourceslices,
+} from '../../../kube/api/resource/v1.gen.ts';
 import type { Informer } from '../../../kube/client/informer.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { podsWithClaim } from '../shared/pods-by-resource-claim.ts';
 import { startReconciler } from '../shared/start.ts';
 import { writeStatus } from '../shared/write-status.ts';
-import { ruleEvictionTime } from './eviction-time.ts';
+import { currentSlices, ruleEvictionTime } from './eviction-time.ts';
 import { EVICTION_CONDITION, evictionCondition } from './rule-condition.ts';
 
 /** Counting a rule's pods reads every claim, so progress is reported at most this often. */
@@ -27,6 +33,7 @@ export function startRuleStatus(
 ): TaintRules {
   const { client, clock } = context;
   const informer = context.informers.informer(devicetaintrules);
+  const slices = context.informers.informer(resourceslices);
   /** By the rule's UID. */
   const evictions = new Map<string, number>();
   let recount: (name: string) => void;
@@ -40,10 +47,21 @@ export function startRuleStatus(
     return [...new Set(users)].filter(({ metadata, spec }) => spec.nodeName && !metadata.deletionTimestamp);
   }
 
+  function devicesOf(rule: DeviceTaintRule) {
+    const pools = Map.groupBy(slices.store.list(), ({ spec }) => `${spec.driver}/${spec.pool.name}`);
+    const published = [...pools.values()]
+      .flatMap(currentSlices)
+      .flatMap(({ spec: { driver, pool, devices = [] } }) =>
+        devices.filter(({ name }) => selectsDevice(rule, { driver, pool: pool.name, device: name })),
+      );
+    const allocated = claims.store.list().flatMap(({ status }) => status.allocation?.devices?.results ?? []);
+    return { published: published.length, allocated: allocated.filter((one) => selectsDevice(rule, one)).length };
+  }
+
   const { stop } = startReconciler(context, {
     name: 'device_taint_rule_status',
     workers: 1,
-    waitFor: [informer, claims, allPods],
+    waitFor: [informer, claims, slices, allPods],
     observe: (queue) => {
       recount = (name) => queue.addAfter(name, STATUS_DELAY_MS);
       return [
@@ -63,7 +81,11 @@ export function startRuleStatus(
       const { conditions } = rule.status;
       const isCurrent = findCondition(conditions, EVICTION_CONDITION)?.observedGeneration === rule.metadata.generation;
       if (isCurrent && rule.spec.taint.effect !== 'NoExecute') return;
-      const impact = { pending: pendingPods(rule), evicted: evictions.get(rule.metadata.uid) ?? 0 };
+      const impact = {
+        pending: pendingPods(rule),
+        evicted: evictions.get(rule.metadata.uid) ?? 0,
+        devices: () => devicesOf(rule),
+      };
       const condition = evictionCondition(rule, impact);
       // Pending pods may also be deleted by others, or lose their claims.
       if (condition.status === 'True') recount(name);

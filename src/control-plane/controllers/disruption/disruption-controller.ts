@@ -9,6 +9,7 @@ import {
 import { indexBySelector } from '../../../kube/client/selector-index.ts';
 import { keyOf, splitKey } from '../../../kube/client/store.ts';
 import type { WorkQueue } from '../../../kube/client/work-queue.ts';
+import { defaultFeatures } from '../../../kube/component-base/features.ts';
 import { ResourceCatalog } from '../../../kube/component-base/resource-catalog.ts';
 import { deepEqual } from '../../../kube/schema/json/equal.ts';
 import { quote } from '../../../kube/schema/messages/quote.ts';
@@ -45,7 +46,12 @@ export function startDisruptionController(context: ControllerContext): Controlle
       const [first, second] = covering;
       if (!first || !second) return;
       const { namespace = '', name } = pod.metadata;
-      const message = `Pod ${quote(namespace)}/${quote(name)} matches multiple PodDisruptionBudgets.  Chose ${quote(first.metadata.name)} arbitrarily.`;
+      const names = covering.map(({ metadata }) => quote(metadata.name)).sort();
+      const rest =
+        (context.features ?? defaultFeatures).minor >= 38
+          ? ` [${names.join(' ')}]. Overlapping PDBs are unsupported for eviction.`
+          : `.  Chose ${quote(first.metadata.name)} arbitrarily.`;
+      const message = `Pod ${quote(namespace)}/${quote(name)} matches multiple PodDisruptionBudgets${rest}`;
       recorder.event(pod, 'Warning', 'MultiplePodDisruptionBudgets', message);
     };
     return [

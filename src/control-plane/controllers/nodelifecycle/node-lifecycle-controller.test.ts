@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { type TestCluster, testCluster } from '../../../../test/support/controller-cluster.ts';
+import { type TestCluster, testCluster, testClusterAt } from '../../../../test/support/controller-cluster.ts';
 import { podDraft } from '../../../../test/support/pods.ts';
 import { leases } from '../../../kube/api/coordination/v1.gen.ts';
 import { nodes, pods } from '../../../kube/api/core/v1.gen.ts';
@@ -180,5 +180,23 @@ test('a node is not marked unreachable in the first moments after a resume', asy
   await cluster.advance(49_000);
   expect((await condition('a', 'Ready'))?.status).toBe('True');
   await cluster.advance(2000);
+  expect((await condition('a', 'Ready'))?.status).toBe('Unknown');
+});
+
+test.each([
+  [36, 'Unknown'],
+  [37, 'True'],
+] as const)('in 1.%i, a node whose Lease events are late has the Ready status %s', async (minor, expected) => {
+  await cluster.stop();
+  cluster = await testClusterAt(minor, startNodeLifecycleController);
+  await cluster.node('a');
+  await heartbeat('a');
+  await renew('a');
+  cluster.lag = { leases: 60_000 };
+  await cluster.advance(30_000);
+  await renew('a');
+  await cluster.advance(25_000);
+  expect((await condition('a', 'Ready'))?.status).toBe(expected);
+  for (let i = 0; i < 4; i++) await cluster.advance(30_000);
   expect((await condition('a', 'Ready'))?.status).toBe('Unknown');
 });

@@ -1,5 +1,6 @@
 import { type Lease, leases } from '../../../kube/api/coordination/v1.gen.ts';
 import { type Node, nodes, type Pod, pods } from '../../../kube/api/core/v1.gen.ts';
+import { isOnByDefault } from '../../../kube/api/feature-gates.ts';
 import {
   betaLabels,
   evictingTaint,
@@ -10,11 +11,12 @@ import {
   unknownConditions,
 } from '../../../kube/api/helpers/node-conditions.ts';
 import { isPodReady } from '../../../kube/api/helpers/pod-status.ts';
-import { isNotFound } from '../../../kube/api/machinery/errors.ts';
+import { isNotFound, unlessNotFound } from '../../../kube/api/machinery/errors.ts';
 import type { Informer } from '../../../kube/client/informer.ts';
 import { indexByNode, podsOnNode } from '../../../kube/client/node-pods.ts';
 import type { EventRecorder } from '../../../kube/client/recorder.ts';
 import type { WorkQueue } from '../../../kube/client/work-queue.ts';
+import { defaultFeatures } from '../../../kube/component-base/features.ts';
 import { formatTime, timeToMs } from '../../../kube/schema/scalars/time.ts';
 import type { JumpWatch } from '../../../lib/async/clock-jumps.ts';
 import { runAll } from '../shared/batches.ts';
@@ -24,10 +26,12 @@ import { NodeMetrics } from './metrics.ts';
 import { Zones, zoneOf } from './zones.ts';
 
 const WORKERS = 8;
+const LEASES = 'kube-node-lease';
 /** --node-monitor-grace-period: how long a node may miss heartbeats. */
 const GRACE_MS = 50_000;
 /** --node-startup-grace-period: the same for a node that has not reported its status yet. */
 const STARTUP_GRACE_MS = 60_000;
+const STALE_CACHE_RETRY_MS = 5000;
 
 /**
  * Monitors node heartbeats (Lease and status updates). A node that stops sending them is marked Unknown and its pods
@@ -63,7 +67,7 @@ class NodeLifecycleController {
     this.#recorder = context.recorder.as('node-controller');
     this.#metrics = context.metrics && new NodeMetrics(context.metrics, this.#zones);
     this.nodes = context.informers.informer(nodes);
-    this.leases = context.informers.informer(leases, { namespace: 'kube-node-lease' });
+    this.leases = context.informers.informer(leases, { namespace: LEASES });
     this.pods = indexByNode(context.informers.informer(pods));
   }
 
@@ -127,6 +131,7 @@ class NodeLifecycleController {
     if (ready?.status !== 'Unknown') {
       const left = lastHeartbeat + (ready ? GRACE_MS : STARTUP_GRACE_MS) - this.#context.clock.now();
       if (left < 0) {
+        if (await this.#isLeaseCacheBehind(name)) return queue.addAfter(name, STALE_CACHE_RETRY_MS);
         await this.#markUnreachable(node);
         return; // The update's event requeues the node.
       }
@@ -139,6 +144,15 @@ class NodeLifecycleController {
   #restartGracePeriods(): void {
     const now = this.#context.clock.now();
     for (const name of this.#heartbeats.keys()) this.#heartbeats.set(name, now);
+  }
+
+  /** From 1.37, a late watch event does not make a node unreachable. Rejects if the Lease cannot be read. */
+  async #isLeaseCacheBehind(name: string): Promise<boolean> {
+    const { client, features = defaultFeatures } = this.#context;
+    if (!isOnByDefault('NodeControllerLeaseCircuitBreaker', features.minor)) return false;
+    const cached = this.leases.store.get(LEASES, name);
+    const live = await client.resource(leases).get(LEASES, name).catch(unlessNotFound);
+    return !!live && live.spec.renewTime !== cached?.spec.renewTime;
   }
 
   async #markUnreachable(node: Node): Promise<void> {

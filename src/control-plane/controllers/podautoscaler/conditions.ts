@@ -6,7 +6,6 @@ export type StatusDraft = { -readonly [K in keyof HorizontalPodAutoscalerStatus]
 export interface ConditionText {
   readonly reason: string;
   readonly message: string;
-  readonly observedGeneration?: number;
 }
 
 /** The ScaledToZero condition tells the controller's own zero from a user's, which pauses autoscaling. */

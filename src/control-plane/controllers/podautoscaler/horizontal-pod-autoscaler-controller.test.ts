@@ -399,8 +399,8 @@ test("from 1.37 it scales to zero and back, but leaves a user's zero alone", asy
   await autoscaler(spec);
   await pass();
   expect(await replicas()).toBe(0);
-  expect((await status()).conditions).toContainEqual(
-    expect.objectContaining({ type: 'ScaledToZero', status: 'True', observedGeneration: 1 }),
+  expect(await conditions()).toContain(
+    'ScaledToZero=True ScaledToZero: the HPA controller scaled the workload to zero',
   );
   answers = { queue: [{ value: '25' }] };
   await pass();
@@ -450,4 +450,16 @@ test('a target that is scaled to zero while its metrics are read stays there', a
   await cluster.advance(15_000);
   expect(await replicas()).toBe(0);
   expect((await conditions())?.[0]).toContain('the target was scaled meanwhile');
+});
+
+test('from 1.37 a new or changed autoscaler acts at once, and only its status has the generation', async () => {
+  await cluster.stop();
+  cluster = await testClusterAt(37, startAutoscaler, startDeploymentController, startReplicaSetController);
+  await deployment(1);
+  await autoscaler({ minReplicas: 2 });
+  expect(await replicas()).toBe(2);
+  await cluster.update(horizontalpodautoscalers, 'hpa', (old) => ({ ...old, spec: { ...old.spec, minReplicas: 3 } }));
+  expect(await replicas()).toBe(3);
+  expect((await status()).observedGeneration).toBe(2);
+  expect((await status()).conditions?.flatMap((one) => one.observedGeneration ?? [])).toEqual([]);
 });

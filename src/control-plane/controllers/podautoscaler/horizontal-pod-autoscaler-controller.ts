@@ -22,6 +22,7 @@ import { formatTime } from '../../../kube/schema/scalars/time.ts';
 import type { JumpWatch } from '../../../lib/async/clock-jumps.ts';
 import { timeSlices } from '../../../lib/async/time-slices.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
+import type { Minor } from '../../../lib/kubernetes-version.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { startReconciler } from '../shared/start.ts';
 import { writeStatus } from '../shared/write-status.ts';
@@ -80,6 +81,7 @@ class HorizontalPodAutoscalerController {
   readonly autoscalers: Informer<HorizontalPodAutoscaler>;
   readonly pods: Informer<Pod>;
   readonly #context: ControllerContext;
+  readonly #minor: Minor;
   readonly #catalog: ResourceCatalog;
   readonly #recorder: EventRecorder;
   readonly #client: MetricsClient;
@@ -92,6 +94,7 @@ class HorizontalPodAutoscalerController {
 
   constructor(context: ControllerContext, catalog: ResourceCatalog) {
     this.#context = context;
+    this.#minor = (context.features ?? defaultFeatures).minor;
     this.#catalog = catalog;
     this.#recorder = context.recorder.as('horizontal-pod-autoscaler');
     this.#client = new MetricsClient(context, catalog);
@@ -100,8 +103,9 @@ class HorizontalPodAutoscalerController {
     this.pods = context.informers.informer(pods);
   }
 
-  /** An update waits for the next resync, because it does not change the metrics. */
+  /** Before 1.37, a new or changed autoscaler waits for the next resync. */
   observe(queue: WorkQueue): (() => void)[] {
+    const isPrompt = this.#minor >= 37;
     const rounds = new ResyncQueue(this.#context.clock, PERIOD_MS, (key) => queue.add(key));
     this.#rounds = rounds;
     // As after a restart, the stabilization windows begin again: no load was measured during a suspension.
@@ -110,8 +114,11 @@ class HorizontalPodAutoscalerController {
       () => this.#jumps?.stop(),
       this.autoscalers.addHandler({
         onAdd: (autoscaler) => {
-          rounds.add(keyOf(autoscaler));
+          (isPrompt ? queue : rounds).add(keyOf(autoscaler));
           this.#metrics?.counted(1);
+        },
+        onUpdate: (before, autoscaler) => {
+          if (isPrompt && before.metadata.generation !== autoscaler.metadata.generation) queue.add(keyOf(autoscaler));
         },
         onDelete: (autoscaler) => {
           const key = keyOf(autoscaler);
@@ -155,16 +162,15 @@ class HorizontalPodAutoscalerController {
     autoscaler: HorizontalPodAutoscaler,
     draft: StatusDraft,
   ): Promise<Outcome['action']> {
-    const { clock, features: { minor } = defaultFeatures } = this.#context;
+    const { clock } = this.#context;
     const { spec, metadata } = autoscaler;
-    const scalesToZero = isOnByDefault('HPAScaleToZero', minor);
-    const generation = minor >= 37 && { observedGeneration: metadata.generation };
+    const scalesToZero = isOnByDefault('HPAScaleToZero', this.#minor);
     const { minReplicas: min = 1, maxReplicas: max, behavior } = spec;
     const setStatus = (...[type, status, text]: [Parameters<typeof setDraftCondition>[1], boolean, ConditionText]) =>
-      setDraftCondition(draft, type, status, { ...text, ...generation }, clock.now());
+      setDraftCondition(draft, type, status, text, clock.now());
 
-    Object.assign(draft, generation);
     const found = await this.#find(autoscaler, setStatus);
+    if (this.#minor >= 37) draft.observedGeneration = metadata.generation;
     const current = found.scale.spec?.replicas ?? 0;
     this.#jumps?.check?.();
     const history = this.#histories.get(key) ?? newHistory(current, clock.now());
@@ -279,7 +285,7 @@ class HorizontalPodAutoscalerController {
   ): Promise<MetricProposal> {
     const { clock } = this.#context;
     const { metrics = [] } = autoscaler.spec;
-    const situation = { target, tolerances: tolerancesOf(autoscaler), client, now: clock.now() };
+    const situation = { target, tolerances: tolerancesOf(autoscaler), client, now: clock.now(), minor: this.#minor };
     const statuses: MetricStatus[] = [];
     const errors: MetricError[] = [];
     let most: MetricProposal | undefined;
@@ -352,8 +358,11 @@ class HorizontalPodAutoscalerController {
     const selected = this.pods.store.list(namespace).filter(({ metadata }) => selector.matches(metadata.labels));
     const others = this.#selected.autoscalersOf(namespace, selected);
     if (others.length > 1) {
-      const message = `pods by selector ${text} are controlled by multiple HPAs: [${others.join(' ')}]`;
-      return fail('AmbiguousSelector', message);
+      const which =
+        this.#minor >= 37
+          ? `more than one HPA (e.g. [${others.slice(0, 2).join(' ')}])`
+          : `multiple HPAs: [${others.join(' ')}]`;
+      return fail('AmbiguousSelector', `pods by selector ${text} are controlled by ${which}`);
     }
     return {
       namespace,

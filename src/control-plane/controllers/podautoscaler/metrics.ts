@@ -17,6 +17,7 @@ import type { Pod } from '../../../kube/api/core/v1.gen.ts';
 import { labelSelector, printedSelector, type Selector, selectEverything } from '../../../kube/api/machinery/labels.ts';
 import { formatQuantity, quantityMilliValue, quantityNumber } from '../../../kube/schema/scalars/quantity.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
+import type { Minor } from '../../../lib/kubernetes-version.ts';
 import type { MetricsClient } from './metrics-client.ts';
 import {
   averageValueRatio,
@@ -77,6 +78,7 @@ export interface MetricContext {
   readonly client: MetricsClient;
   /** Milliseconds since the epoch. */
   readonly now: number;
+  readonly minor: Minor;
 }
 
 /** Rejects with a MetricError. */
@@ -142,7 +144,7 @@ async function fromUsage(
       .catch(because(`unable to get metrics for resource ${resource}`));
     return replicasForPods(measured(samples, situation, resource === 'cpu'), () =>
       averageValue === undefined
-        ? utilizationRatio(averageUtilization ?? 0, pods, resource, container)
+        ? utilizationRatio(averageUtilization ?? 0, pods, resource, container, situation.minor)
         : averageValueRatio(quantityMilliValue(averageValue)),
     );
   } catch (error) {
@@ -187,7 +189,7 @@ async function ofObject(
   );
   return {
     replicas,
-    name: average ? nameOf(metric) : `${kind} metric ${metric.name}`,
+    name: average && situation.minor < 38 ? nameOf(metric) : `${kind} metric ${metric.name}`,
     status: { type: 'Object', object: { metric, describedObject, current } },
   };
 }
@@ -214,13 +216,13 @@ async function ofExternal({ metric, target }: ExternalMetricSource, situation: M
 async function fromAmount(
   read: () => Promise<bigint>,
   { value, averageValue }: MetricTarget,
-  { target, tolerances }: MetricContext,
+  { target, tolerances, minor }: MetricContext,
   source: string,
 ): Promise<{ readonly replicas: number; readonly current: MetricValueStatus }> {
   if (averageValue !== undefined) {
     const wanted = quantityMilliValue(averageValue);
     const { replicas, usage } = replicasForAverage(await read(), wanted, target.statusReplicas, tolerances);
-    return { replicas, current: { averageValue: milli(usage) } };
+    return { replicas, current: { averageValue: milli(minor >= 38 && target.statusReplicas === 0 ? 0n : usage) } };
   }
   if (value === undefined) {
     throw new Error(`invalid ${source} metric source: neither a value target nor an average value target was set`);
@@ -230,13 +232,14 @@ async function fromAmount(
   return { replicas, current: { value: milli(usage) } };
 }
 
-const measured = (samples: Samples, { target, tolerances, now }: MetricContext, isCpu: boolean): Measured => ({
+const measured = (samples: Samples, { target, tolerances, now, minor }: MetricContext, isCpu: boolean): Measured => ({
   pods: target.pods,
   samples,
   isCpu,
   current: target.specReplicas,
   tolerances,
   now,
+  ignoresSucceeded: minor >= 38,
 });
 
 const because = (what: string) => (error: unknown) => {

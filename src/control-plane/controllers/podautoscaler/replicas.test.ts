@@ -110,6 +110,10 @@ describe('Utilization target', () => {
     const { pods } = measuredOf([100], 1, true);
     const whole = pods.map((pod) => ({ ...pod, spec: { ...pod.spec, resources: { requests: { cpu: '200m' } } } }));
     expect(utilizationRatio(50, whole, 'cpu').read(new Map([['p0', 100n]])).utilization).toBe(50);
+    const heavy = whole.map((one) => ({ ...one, spec: { ...one.spec, overhead: { cpu: '200m' } } }));
+    const percentIn = (minor: 37 | 38) =>
+      utilizationRatio(50, heavy, 'cpu', undefined, minor).read(new Map([['p0', 100n]])).utilization;
+    expect([percentIn(37), percentIn(38)]).toEqual([25, 50]);
     expect(utilizationRatio(50, whole, 'cpu', 'c').read(new Map([['p0', 100n]])).utilization).toBe(10);
   });
 });

@@ -9,6 +9,7 @@ import { podTotals } from '../../../kube/api/helpers/pod-resources.ts';
 import { isPodReady, podCondition } from '../../../kube/api/helpers/pod-status.ts';
 import { quantityMilliValue } from '../../../kube/schema/scalars/quantity.ts';
 import { timeToMs } from '../../../kube/schema/scalars/time.ts';
+import { baselineMinor, type Minor } from '../../../lib/kubernetes-version.ts';
 
 /** One pod's metric value. */
 export interface Sample {
@@ -76,8 +77,9 @@ export function utilizationRatio(
   pods: readonly Pod[],
   resource: string,
   container?: string,
+  minor = baselineMinor,
 ): UsageRatio {
-  const requests = new Map(pods.map((pod) => [pod.metadata.name, requestOf(pod, resource, container)]));
+  const requests = new Map(pods.map((pod) => [pod.metadata.name, requestOf(pod, resource, container, minor)]));
   return {
     read(amounts) {
       const known = [...amounts].filter(([name]) => requests.has(name));
@@ -92,9 +94,12 @@ export function utilizationRatio(
   };
 }
 
-function requestOf({ metadata, spec }: Pod, resource: string, container: string | undefined): bigint {
+function requestOf({ metadata, spec }: Pod, resource: string, container: string | undefined, minor: Minor): bigint {
   const { name } = metadata;
-  if (container === undefined && Object.keys(spec.resources?.requests ?? {}).length > 0) {
+  const whole = spec.resources?.requests?.[resource];
+  // From 1.38 a pod-level request counts without the pod's overhead, and only for its own resource.
+  if (container === undefined && minor >= 38 && whole !== undefined) return quantityMilliValue(whole);
+  if (container === undefined && minor < 38 && Object.keys(spec.resources?.requests ?? {}).length > 0) {
     const request = podTotals(spec, 'requests')[resource];
     if (request === undefined) throw new Error(`missing pod-level request for ${resource} in Pod ${name}`);
     return quantityMilliValue(request);
@@ -119,6 +124,8 @@ export interface Measured {
   readonly samples: Samples;
   /** CPU samples of starting pods are ignored. */
   readonly isCpu: boolean;
+  /** Otherwise a succeeded pod counts as one whose metric is missing. */
+  readonly ignoresSucceeded?: boolean;
   readonly current: number;
   readonly tolerances: Tolerances;
   /** Milliseconds since the epoch. */
@@ -156,8 +163,12 @@ export function replicasForPods(measured: Measured, gaugeOf: () => UsageRatio): 
   return { ...reported, replicas: holds ? current + change : current };
 }
 
-function sampleState(pod: Pod, { samples, isCpu, now }: Measured): 'usable' | 'starting' | 'missing' | 'gone' {
-  if (pod.metadata.deletionTimestamp !== undefined || pod.status.phase === 'Failed') return 'gone';
+function sampleState(
+  pod: Pod,
+  { samples, isCpu, now, ignoresSucceeded }: Measured,
+): 'usable' | 'starting' | 'missing' | 'gone' {
+  const hasEnded = pod.status.phase === 'Failed' || (ignoresSucceeded && pod.status.phase === 'Succeeded');
+  if (pod.metadata.deletionTimestamp !== undefined || hasEnded) return 'gone';
   const sample = samples.get(pod.metadata.name);
   if (pod.status.phase === 'Pending' || (sample && isCpu && isStarting(pod, sample, now))) return 'starting';
   return sample ? 'usable' : 'missing';

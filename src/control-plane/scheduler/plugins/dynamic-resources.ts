@@ -54,7 +54,14 @@ export interface DynamicResourcesArgs {
  * https://kubernetes.io/docs/concepts/scheduling-eviction/dynamic-resource-allocation/
  */
 export function dynamicResources(
-  { client, clock, devices, recorder, log, minor }: Pick<Handle, 'client' | 'clock' | 'devices' | 'recorder' | 'log' | 'minor'>,
+  {
+    client,
+    clock,
+    devices,
+    recorder,
+    log,
+    minor,
+  }: Pick<Handle, 'client' | 'clock' | 'devices' | 'recorder' | 'log' | 'minor'>,
   { filterTimeoutMs, bindingTimeoutMs }: DynamicResourcesArgs,
 ): AnyPlugin {
   const timeoutMs = filterTimeoutMs || Number.POSITIVE_INFINITY;
