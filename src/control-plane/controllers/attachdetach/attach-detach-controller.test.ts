@@ -215,3 +215,13 @@ test('the resync detaches a volume although the event of its pod was missed', as
   await cluster.advance(RESYNC_MS);
   expect(await attachments()).toEqual([]);
 });
+
+test("detaches a pod's volume a minute after its CSIDriver has stopped requiring an attachment", async () => {
+  await volume('disk');
+  await pod('web', 'a', 'disk');
+  await cluster.create(csidrivers, { metadata: { name: DRIVER }, spec: { attachRequired: false } });
+  await cluster.advance(59_000);
+  expect(await attachments()).toEqual(['a disk']);
+  await cluster.advance(1_000);
+  expect(await attachments()).toEqual([]);
+});

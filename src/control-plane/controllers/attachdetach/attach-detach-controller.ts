@@ -30,6 +30,11 @@ import { allowsMultiAttach, type DesiredVolume, desiredVolumes, hasReleasedVolum
 const MAX_UNMOUNT_WAIT_MS = 6 * 60_000;
 /** A FailedAttachVolume event is recorded after this long without a response from the attacher. */
 const ATTACH_TIMEOUT_MS = 2 * 60_000;
+/**
+ * How long a pod's volume stays attached after its CSIDriver has stopped requiring that. Kubernetes takes up to this long
+ * to notice, and a driver that has not been replaced yet cannot stage the volume without it.
+ */
+const OBSOLETE_ATTACHMENT_MS = 60_000;
 /** Set on nodes that leave attach and detach to this controller. */
 const MANAGED = 'volumes.kubernetes.io/controller-managed-attach-detach';
 const BY_NODE = 'node';
@@ -154,15 +159,17 @@ class AttachDetach {
   async #reconcile(nodeName: string, queue: WorkQueue): Promise<void> {
     const node = this.#nodes.store.get('', nodeName);
     if (node && node.metadata.annotations?.[MANAGED] !== 'true') return;
-    const wanted = desiredVolumes(nodeName, podsOnNode(this.#pods, nodeName), {
+    const used = desiredVolumes(nodeName, podsOnNode(this.#pods, nodeName), {
       claim: (namespace, name) => this.#claims.store.get(namespace, name),
       volume: (name) => this.#volumes.store.get('', name),
-      isAttachable: (driver) => this.#drivers.store.get('', driver)?.spec.attachRequired ?? true,
+      isAttachable: () => true,
     });
+    const isAttachable = (driver: string) => this.#drivers.store.get('', driver)?.spec.attachRequired ?? true;
+    const wanted = new Map([...used].filter(([, { driver }]) => isAttachable(driver)));
     const there = this.#attachments.store.byIndex(BY_NODE, nodeName).filter((one) => this.#isOurs(one));
     const isSettled = ({ metadata, status }: VolumeAttachment) => status.attached && wanted.has(metadata.name);
     if (there.length !== wanted.size || !there.every(isSettled)) this.#unfinished.add(nodeName);
-    const leaving = there.filter((one) => this.#mayLeave(one, wanted, node, queue));
+    const leaving = there.filter((one) => this.#mayLeave(one, { used, wanted }, node, queue));
     // Remove a volume from the node's status before detaching it.
     if (node) await this.#report(node, there, leaving, wanted);
     for (const { metadata } of leaving) if (!metadata.deletionTimestamp) await this.#detach(metadata.name);
@@ -186,7 +193,7 @@ class AttachDetach {
 
   #mayLeave(
     { metadata, spec }: VolumeAttachment,
-    wanted: ReadonlyMap<string, DesiredVolume>,
+    { used, wanted }: Record<'used' | 'wanted', ReadonlyMap<string, DesiredVolume>>,
     node: Node | undefined,
     queue: WorkQueue,
   ): boolean {
@@ -199,6 +206,10 @@ class AttachDetach {
     const now = this.#context.clock.now();
     const since = this.#unneeded.get(name) ?? now;
     this.#unneeded.set(name, since);
+    if (node && used.has(name) && now < since + OBSOLETE_ATTACHMENT_MS) {
+      queue.addAfter(spec.nodeName, since + OBSOLETE_ATTACHMENT_MS - now);
+      return false;
+    }
     const csi = this.#volumes.store.get('', spec.source.persistentVolumeName ?? '')?.spec.csi;
     const uniqueName = uniqueVolumeName(csi?.driver ?? '', csi?.volumeHandle ?? '');
     // A deleted node may still be running.
