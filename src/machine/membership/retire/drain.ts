@@ -1,6 +1,9 @@
-import { nodes, type Pod, pods } from '../../../kube/api/core/v1.gen.ts';
+import { type Node, nodes, type Pod, persistentvolumes, pods } from '../../../kube/api/core/v1.gen.ts';
 import { evictionOf } from '../../../kube/api/helpers/drain.ts';
 import { isNodeReady } from '../../../kube/api/helpers/node-conditions.ts';
+import { claimNamesOf } from '../../../kube/api/helpers/persistent-volumes.ts';
+import { isPodTerminal } from '../../../kube/api/helpers/pod-status.ts';
+import { uniqueVolumeName } from '../../../kube/api/helpers/volume-attachments.ts';
 import { unlessNotFound } from '../../../kube/api/machinery/errors.ts';
 import type { Client } from '../../../kube/client/client.ts';
 import { inParallel } from '../../../lib/async/in-parallel.ts';
@@ -22,7 +25,7 @@ export async function deleteNodeAndPods(client: Client, node: string): Promise<v
   );
 }
 
-/** Cordons the nodes, and tries once to evict each of their pods. Returns the pods that are not gone, with the reasons. */
+/** Cordons the nodes, and tries once to evict each of their pods. Returns the pods and volumes that are not gone, with the reasons. */
 export async function evictPods(client: Client, names: readonly string[]): Promise<string[]> {
   const cordon = { type: 'merge', body: { spec: { unschedulable: true } } } as const;
   const cordoned = await Promise.all(names.map((name) => client.resource(nodes).patch('', name, cordon)));
@@ -35,7 +38,22 @@ export async function evictPods(client: Client, names: readonly string[]): Promi
     // A dead machine never reports that a pod has stopped.
     else if (running.includes(pod.spec.nodeName ?? '')) awaited.push(`${podName(pod)} to stop`);
   });
-  return awaited.sort();
+  return (awaited.length > 0 ? awaited : await stillStaged(client, cordoned.filter(isNodeReady), all)).sort();
+}
+
+/** The CSI volumes whose pods have gone. The kubelet unstages them afterwards, and only then are they detached. */
+async function stillStaged(client: Client, running: readonly Node[], remaining: readonly Pod[]): Promise<string[]> {
+  const inUse = new Set(running.flatMap(({ status }) => status.volumesInUse ?? []));
+  if (inUse.size === 0) return [];
+  const claims = new Set(
+    remaining
+      .filter((pod) => !isPodTerminal(pod))
+      .flatMap((pod) => claimNamesOf(pod).map((name) => `${pod.metadata.namespace}/${name}`)),
+  );
+  return (await client.resource(persistentvolumes).list('')).items
+    .filter(({ spec: { csi } }) => csi && inUse.has(uniqueVolumeName(csi.driver, csi.volumeHandle)))
+    .filter(({ spec: { claimRef } }) => !claims.has(`${claimRef?.namespace}/${claimRef?.name}`))
+    .map(({ metadata }) => `volume ${metadata.name} to be unstaged`);
 }
 
 /** Returns why the pod stays, such as its PodDisruptionBudget. */
