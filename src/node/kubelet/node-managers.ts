@@ -118,7 +118,7 @@ function createShutdownManager(core: KubeletCore, onChange: () => void): Shutdow
     host: new Logind(basename(options.cgroupRoot), { clock, log }),
     node: nodeReference(options.nodeName),
     pods: () => workers.activePods(),
-    terminate: (pod, why) => terminateAndWait(core, pod, why),
+    terminate: (pod, why) => terminateAndWait(core, options.volumes, pod, why),
     onChange,
     recorder,
     clock,

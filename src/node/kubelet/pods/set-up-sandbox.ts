@@ -1,12 +1,13 @@
 import type { Pod } from '../../../kube/api/core/v1.gen.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
 import { logFieldsOf } from '../../container-runtime/util/grpc.ts';
+import type { AdmissionFailure } from '../allocation/admission.ts';
 import { amountsOf } from '../allocation/amounts.ts';
 import type { PodLimits } from '../cgroups/pod-cgroups.ts';
 import { podDescription, podUid } from '../container/pod.ts';
 import { ImageError } from '../images/manager.ts';
 import type { PodVolumes } from '../volumes/types.ts';
-import { VolumeErrors } from '../volumes/util/errors.ts';
+import { AttachLimitError, VolumeErrors } from '../volumes/util/errors.ts';
 import type { WorkerContext } from './worker-context.ts';
 
 export interface SandboxRequest {
@@ -18,6 +19,8 @@ export interface SandboxRequest {
   readonly onLimits: (limits: PodLimits | undefined) => void;
   /** A failure that the containers' statuses should show. */
   readonly onWaiting: (reason: string, message: string) => void;
+  /** The pod cannot run on this node. */
+  readonly onRejected: (refusal: AdmissionFailure) => void;
 }
 
 export interface ReadySandbox {
@@ -57,7 +60,7 @@ async function setUpCgroup(context: WorkerContext, { pod, id, onLimits }: Sandbo
 
 async function mountVolumes(
   { mountImage, recorder, volumes }: WorkerContext,
-  { pod, signal, onWaiting }: SandboxRequest,
+  { pod, signal, onWaiting, onRejected }: SandboxRequest,
 ): Promise<PodVolumes | undefined> {
   try {
     return await volumes.mount(pod, signal, mountImage);
@@ -65,6 +68,7 @@ async function mountVolumes(
     if (signal.aborted) throw error;
     for (const one of error instanceof VolumeErrors ? error.errors : [error])
       if (one instanceof ImageError) onWaiting(one.reason, one.message);
+      else if (one instanceof AttachLimitError) onRejected(one);
       else recorder.event(pod, 'Warning', 'FailedMount', messageOf(one));
     return undefined;
   }

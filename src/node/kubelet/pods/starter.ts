@@ -25,7 +25,10 @@ export class PodStarter {
   async sandbox(
     pod: Pod,
     { createSandbox, sandboxId, attempt }: PodActions,
-    { signal, onLimits, onWaiting }: Pick<SandboxRequest, 'signal' | 'onLimits'> & { readonly onWaiting: () => void },
+    {
+      onWaiting,
+      ...request
+    }: Pick<SandboxRequest, 'signal' | 'onLimits' | 'onRejected'> & { readonly onWaiting: () => void },
   ): Promise<ReadySandbox | number> {
     const why = pod.spec.hostNetwork ? undefined : this.#context.networkError();
     if (why) {
@@ -39,8 +42,7 @@ export class PodStarter {
       pod,
       id: sandboxId,
       attempt,
-      signal,
-      onLimits,
+      ...request,
       onWaiting: (reason, message) => {
         for (const { name } of pod.spec.containers) this.waiting.set(name, { reason, message });
         onWaiting();

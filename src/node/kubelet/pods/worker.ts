@@ -3,7 +3,7 @@ import { isPodTerminal } from '../../../kube/api/helpers/pod-status.ts';
 import type { Timer } from '../../../lib/async/clock.ts';
 import { within } from '../../../lib/async/hedge.ts';
 import { logFieldsOf } from '../../container-runtime/util/grpc.ts';
-import { rejection } from '../allocation/admission.ts';
+import { type AdmissionFailure, rejection } from '../allocation/admission.ts';
 import { isEmptyPlan, planResize, type ResizePlan } from '../allocation/resize-plan.ts';
 import type { PodLimits } from '../cgroups/pod-cgroups.ts';
 import { computePodActions } from '../container/actions.ts';
@@ -254,13 +254,17 @@ export class PodWorker {
 
   async #admit(runs: boolean): Promise<void> {
     if (this.#admitted) return;
-    const { admit, recorder } = this.#context;
+    const { admit } = this.#context;
     const refusal = (runs ? undefined : await this.#gate.rejection(this.#pod)) ?? (await admit(this.#pod, runs));
     this.#admitted = true;
     if (!refusal) return;
     this.#rejected = true;
+    this.#reject(refusal);
+  }
+
+  #reject(refusal: AdmissionFailure): void {
     this.#failed = rejection(refusal);
-    recorder.event(this.#pod, 'Warning', refusal.reason, refusal.message);
+    this.#context.recorder.event(this.#pod, 'Warning', refusal.reason, refusal.message);
   }
 
   #mustEnd(pod: Pod): boolean {
@@ -330,6 +334,10 @@ export class PodWorker {
         this.#limits = limits;
       },
       onWaiting: () => this.#report(pod, cache.get(this.#uid)),
+      onRejected: (refusal) => {
+        this.#reject(refusal);
+        this.#dirty = true;
+      },
     });
     if (typeof sandbox === 'number') return this.#untilDeadline(pod, sandbox);
     if (actions.createSandbox) {

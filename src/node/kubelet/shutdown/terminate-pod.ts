@@ -4,6 +4,7 @@ import { podUid } from '../container/pod.ts';
 import type { Termination } from '../container/termination.ts';
 import type { StatusManager } from '../pods/status-manager.ts';
 import type { PodWorkers } from '../pods/workers.ts';
+import type { VolumeManager } from '../volumes/types.ts';
 
 const POLL_MS = 100;
 
@@ -14,6 +15,7 @@ export async function terminateAndWait(
     statuses,
     clock,
   }: { readonly workers: PodWorkers; readonly statuses: StatusManager; readonly clock: Clock },
+  volumes: Pick<VolumeManager, 'unstaged'>,
   pod: Pod,
   why: Termination,
 ): Promise<void> {
@@ -21,4 +23,6 @@ export async function terminateAndWait(
   workers.get(uid)?.terminate(why);
   while (workers.get(uid)?.isCleanedUp === false) await clock.sleep(POLL_MS);
   await statuses.flush(uid);
+  // The driver's pod stops in a later stage.
+  await volumes.unstaged(uid);
 }

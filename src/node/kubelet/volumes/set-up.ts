@@ -29,7 +29,7 @@ import { configMapPayload, downwardPayload, type PayloadSources, projectedPayloa
 import { boundVolume } from './persistent.ts';
 import { ensureMounted, volumeDir } from './pod-mounts.ts';
 import type { SizedVolumes } from './types.ts';
-import { noPlugin, notAttached, UnresolvedVolumeError, VolumeError } from './util/errors.ts';
+import { AttachLimitError, noPlugin, notAttached, UnresolvedVolumeError, VolumeError } from './util/errors.ts';
 import type { FileSystem, Mounter } from './util/mounter.ts';
 import { applyFsGroup, setGroup } from './util/ownership.ts';
 
@@ -166,7 +166,8 @@ export class VolumeSetUp {
     const { csi } = this.#options;
     if (!csi) throw noPlugin(volume.name);
     const { path, refreshAt } = await csi.mount(pod, source, signal).catch((error: unknown) => {
-      throw error instanceof NotAttachedError ? notAttached(volume.name) : error;
+      if (!(error instanceof NotAttachedError)) throw error;
+      throw error.isOverLimit ? new AttachLimitError(volume.name) : notAttached(volume.name);
     });
     const relabel = !source.readOnly && hostHasSeLinux() && (await hasSeLinuxLabels(path));
     return { path, readOnly: source.readOnly, isBlock: source.isBlock, refreshAt, group: undefined, relabel };

@@ -70,6 +70,8 @@ export interface VolumeManager {
   reissueTokens(): Promise<void>;
   /** Unmounts and deletes the volumes of a terminated pod. They cannot be set up again until `remove`. */
   unmount(podUid: string): Promise<void>;
+  /** Resolves when the CSI volumes that an unmounted pod was the last to use are unstaged. Never rejects. */
+  unstaged(podUid: string): Promise<void>;
   /** Like `unmount`, for a pod that no longer exists: deletes its whole directory and forgets it. */
   remove(podUid: string): Promise<void>;
   /** The UIDs of pods with a directory on disk, for cleanup after a restart. */

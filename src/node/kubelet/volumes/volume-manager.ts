@@ -31,7 +31,7 @@ import { readFileWithin } from './sub-path.ts';
 import { podsOnDisk, tearDown } from './tear-down.ts';
 import type { MountImage, PodVolumes, SizedVolumes, VolumeManager } from './types.ts';
 import { volumeUsage } from './usage.ts';
-import { VolumeErrors } from './util/errors.ts';
+import { AttachLimitError, VolumeErrors } from './util/errors.ts';
 import { type Mounter, systemMounter } from './util/mounter.ts';
 import { ServiceAccountTokens } from './util/tokens.ts';
 import type { VolumeUsage } from './util/volume-usage.ts';
@@ -177,7 +177,10 @@ class NodeVolumes implements VolumeManager {
           : this.#setUp.setUp(pod, volume, signal, false);
         await ready.then(
           (one) => state.mounted.set(volume.name, one),
-          (error: unknown) => errors.push(error),
+          (error: unknown) => {
+            if (error instanceof AttachLimitError) throw error;
+            errors.push(error);
+          },
         );
       }
       if (errors.length > 0) throw errors.length === 1 ? errors[0] : new VolumeErrors(errors, messageOf(errors[0]));
@@ -221,6 +224,10 @@ class NodeVolumes implements VolumeManager {
 
   unmount(podUid: string): Promise<void> {
     return this.#tearDown(podUid, false);
+  }
+
+  async unstaged(podUid: string): Promise<void> {
+    await this.#csi?.unstaged(podUid);
   }
 
   async remove(podUid: string): Promise<void> {

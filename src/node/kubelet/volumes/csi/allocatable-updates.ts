@@ -17,7 +17,7 @@ export function startAllocatableUpdates(
     if (seconds) timer = clock.after(Math.min(seconds * 1000, MAX_TIMER_MS), () => void run());
   };
   const run = async () => {
-    await update().catch((error: unknown) => log.warn({ err: error, driver }, 'cannot update the volume limit'));
+    await update();
     schedule();
   };
   const follow = (object?: CSIDriver) => {

@@ -1,6 +1,7 @@
 import { type Node, nodes } from '../../../../kube/api/core/v1.gen.ts';
 import { attachmentName, uniqueVolumeName } from '../../../../kube/api/helpers/volume-attachments.ts';
-import { volumeattachments } from '../../../../kube/api/storage/v1.gen.ts';
+import { unlessNotFound } from '../../../../kube/api/machinery/errors.ts';
+import { type VolumeAttachment, volumeattachments } from '../../../../kube/api/storage/v1.gen.ts';
 import type { Client } from '../../../../kube/client/client.ts';
 import type { Informer } from '../../../../kube/client/informer.ts';
 import type { Clock } from '../../../../lib/async/clock.ts';
@@ -8,10 +9,21 @@ import type { VolumeRecord } from './records.ts';
 
 /** The kubelet's timeout for attaching and mounting a pod's volumes. */
 const TIMEOUT = 123_000;
+/** How often a waiting mount asks whether it still needs the attachment. */
+const RECHECK_MS = 10_000;
+/** The gRPC status code. */
+const RESOURCE_EXHAUSTED = 8;
 
 /** A volume was not attached to the node in time. */
 export class NotAttachedError extends Error {
   override readonly name = 'NotAttachedError';
+  /** The driver cannot attach more volumes to the node. */
+  readonly isOverLimit: boolean;
+
+  constructor({ isOverLimit = false } = {}) {
+    super();
+    this.isOverLimit = isOverLimit;
+  }
 }
 
 /**
@@ -43,13 +55,32 @@ export class Attachments {
     );
   }
 
-  /** Resolves with the publish context once the volume is attached. */
-  async wait(driver: string, handle: string, signal: AbortSignal): Promise<Readonly<Record<string, string>>> {
+  /** Resolves with the publish context once the volume is attached, or with undefined once that is not required. */
+  async wait(
+    driver: string,
+    handle: string,
+    isRequired: () => Promise<boolean>,
+    signal: AbortSignal,
+  ): Promise<Readonly<Record<string, string>> | undefined> {
     const name = uniqueVolumeName(driver, handle);
+    const deadline = this.#clock.now() + TIMEOUT;
     await this.#use(name, true);
-    await this.#untilAttached(name, signal);
-    const attachment = attachmentName(driver, handle, this.#nodeName);
-    return (await this.#client.resource(volumeattachments).get('', attachment)).status.attachmentMetadata ?? {};
+    for (;;) {
+      const isAttached = await this.#untilAttached(name, Math.min(RECHECK_MS, deadline - this.#clock.now()), signal);
+      if (!(await isRequired())) return undefined;
+      if (isAttached) return (await this.#get(driver, handle)).status.attachmentMetadata ?? {};
+      if (this.#clock.now() >= deadline) throw new NotAttachedError();
+    }
+  }
+
+  /** Whether the driver's last attempt to attach the volume failed with ResourceExhausted. */
+  async isExhausted(driver: string, handle: string): Promise<boolean> {
+    const attachment = await this.#get(driver, handle).catch(unlessNotFound);
+    return attachment?.status.attachError?.errorCode === RESOURCE_EXHAUSTED;
+  }
+
+  #get(driver: string, handle: string): Promise<VolumeAttachment> {
+    return this.#client.resource(volumeattachments).get('', attachmentName(driver, handle, this.#nodeName));
   }
 
   isInUse(driver: string, handle: string): boolean {
@@ -85,29 +116,17 @@ export class Attachments {
     return this.#writing;
   }
 
-  async #untilAttached(name: string, signal: AbortSignal): Promise<void> {
-    const isAttached = (node: Node | undefined) => node?.status.volumesAttached?.some((one) => one.name === name);
-    if (isAttached(this.#nodes.store.get('', this.#nodeName))) return;
-    let remove = () => {};
-    const attached = new Promise<void>((resolve) => {
-      const check = (node: Node) => {
-        if (node.metadata.name === this.#nodeName && isAttached(node)) resolve();
-      };
-      remove = this.#nodes.addHandler({ onAdd: check, onUpdate: (_, node) => check(node) });
-    });
-    const over = new AbortController();
-    const timeout = this.#clock.sleep(TIMEOUT, over.signal).then(() => {
-      if (!over.signal.aborted) throw new NotAttachedError();
-    });
-    const aborted = new Promise<never>((_, reject) => {
-      signal.addEventListener('abort', () => reject(signal.reason), { once: true, signal: over.signal });
-    });
-    try {
-      if (signal.aborted) throw signal.reason;
-      await Promise.race([attached, timeout, aborted]);
-    } finally {
-      remove();
-      over.abort();
-    }
+  /** Returns false if the volume is not attached within `ms`. */
+  async #untilAttached(name: string, ms: number, signal: AbortSignal): Promise<boolean> {
+    const isAttached = () =>
+      this.#nodes.store.get('', this.#nodeName)?.status.volumesAttached?.some((one) => one.name === name) ?? false;
+    if (isAttached()) return true;
+    const attached = new AbortController();
+    const check = () => isAttached() && attached.abort();
+    const remove = this.#nodes.addHandler({ onAdd: check, onUpdate: check });
+    await this.#clock.sleep(Math.max(0, ms), AbortSignal.any([signal, attached.signal]));
+    remove();
+    signal.throwIfAborted();
+    return isAttached();
   }
 }

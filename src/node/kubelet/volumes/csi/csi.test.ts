@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { mkdir, mkdtemp, readlink, rm, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, readdir, readlink, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { status } from '@grpc/grpc-js';
@@ -17,7 +17,7 @@ import {
   type Volume,
 } from '../../../../kube/api/core/v1.gen.ts';
 import { attachmentName, uniqueVolumeName } from '../../../../kube/api/helpers/volume-attachments.ts';
-import { csidrivers, csinodes, volumeattachments } from '../../../../kube/api/storage/v1.gen.ts';
+import { csidrivers, csinodes, type VolumeAttachment, volumeattachments } from '../../../../kube/api/storage/v1.gen.ts';
 import { InformerFactory } from '../../../../kube/client/informer.ts';
 import { silent } from '../../../../lib/log.ts';
 import { PluginWatcher } from '../../plugins/watcher.ts';
@@ -136,6 +136,30 @@ const mount = async (of: Pod) => {
   const volumes = await manager.mount(of, never, async () => '');
   return (await volumes.mountsFor('main', new Map())).mounts[0];
 };
+async function tearDown(uid: string): Promise<void> {
+  await manager.unmount(uid);
+  await manager.unstaged(uid);
+}
+const inUse = async () => (await fixture.client.resource(nodes).get('', 'node')).status.volumesInUse ?? [];
+
+/** Does what the attach/detach controller and the driver's attacher would. */
+async function attach(result: VolumeAttachment['status'] = { attached: true }): Promise<void> {
+  const attachments = fixture.client.resource(volumeattachments);
+  const attachment = await attachments.create('', {
+    metadata: { name: attachmentName(driverName, 'disk-1', 'node') },
+    spec: { attacher: driverName, nodeName: 'node', source: { persistentVolumeName: 'pv' } },
+  });
+  await attachments.updateStatus({ ...attachment, status: result });
+  const body = { status: { volumesAttached: result.attached ? [{ name: volumeName, devicePath: '' }] : [] } };
+  await fixture.client.resource(nodes).patch('', 'node', { type: 'merge', body }, { subresource: 'status' });
+}
+
+/** Lets time pass in steps until `check` passes. */
+const advanceUntil = (stepMs: number, check: () => unknown) =>
+  eventually(async () => {
+    await fixture.clock.advance(stepMs);
+    await check();
+  });
 const mountDir = (uid: string, name = 'pv') => join(root, 'pods', uid, 'volumes', 'kubernetes.io~csi', name, 'mount');
 
 describe('usage', () => {
@@ -267,9 +291,9 @@ describe('a persistent volume', () => {
     expect(second).toMatchObject({ stagingTargetPath, targetPath: mountDir('b'), readonly: true });
     expect(driver.take()).toEqual(['stage', 'publish', 'publish']);
 
-    await manager.unmount('a');
+    await tearDown('a');
     expect(driver.take()).toEqual(['unpublish']);
-    await manager.unmount('b');
+    await tearDown('b');
     expect(driver.take()).toEqual(['unpublish', 'unstage']);
     expect(existsSync(stagingTargetPath)).toBe(false);
     expect(await manager.mountedPods()).toEqual([]);
@@ -291,22 +315,14 @@ describe('a persistent volume', () => {
     const mounted = mount(pod('a'));
     await eventually(async () => expect((await api.get('', 'node')).status.volumesInUse).toEqual([volumeName]));
     expect(driver.take()).toEqual([]);
-    const attachments = fixture.client.resource(volumeattachments);
-    const attachment = await attachments.create('', {
-      metadata: { name: attachmentName(driverName, 'disk-1', 'node') },
-      spec: { attacher: driverName, nodeName: 'node', source: { persistentVolumeName: 'pv' } },
-    });
-    const attachmentMetadata = { device: '/dev/sdx' };
-    await attachments.updateStatus({ ...attachment, status: { attached: true, attachmentMetadata } });
-    const body = { status: { volumesAttached: [{ name: volumeName, devicePath: '' }] } };
-    await api.patch('', 'node', { type: 'merge', body }, { subresource: 'status' });
+    await attach({ attached: true, attachmentMetadata: { device: '/dev/sdx' } });
     await mounted;
     expect(driver.calls[0]?.request.publishContext).toEqual({ device: '/dev/sdx' });
     for (const volumesInUse of [null, [volumeName, 'kubernetes.io/csi/other^stale']]) {
       await api.patch('', 'node', { type: 'merge', body: { status: { volumesInUse } } }, { subresource: 'status' });
       await eventually(async () => expect((await api.get('', 'node')).status.volumesInUse).toEqual([volumeName]));
     }
-    await manager.unmount('a');
+    await tearDown('a');
     expect((await api.get('', 'node')).status.volumesInUse ?? []).toEqual([]);
   });
 
@@ -329,6 +345,7 @@ describe('a persistent volume', () => {
       'MountVolume.MountDevice failed for volume "pv" : kubernetes.io/csi: driver name disks.example.com not found in the list of registered CSI drivers',
     );
     await manager.remove('a');
+    await manager.unstaged('a');
     let step = 'stage';
     const driver = await register({
       capabilities: ['STAGE_UNSTAGE_VOLUME'],
@@ -356,7 +373,7 @@ describe('a persistent volume', () => {
     const driver = await register({ capabilities: ['STAGE_UNSTAGE_VOLUME'], does: failing(() => step, code) });
     for (const _ of [1, 2]) await expect(mount(pod('a'))).rejects.toThrow('refused');
     driver.take();
-    await manager.remove('a');
+    await tearDown('a');
     expect(driver.take()).toEqual(undone);
     expect(await manager.mountedPods()).toEqual([]);
   });
@@ -374,7 +391,7 @@ describe('a persistent volume', () => {
     step = 'stage';
     for (const uid of ['a', 'b']) await expect(mount(pod(uid))).rejects.toThrow('refused');
     driver.take();
-    for (const uid of ['a', 'b']) await manager.remove(uid);
+    for (const uid of ['a', 'b']) await tearDown(uid);
     expect(driver.take()).toEqual(['unpublish', 'unstage']);
   });
 
@@ -384,25 +401,131 @@ describe('a persistent volume', () => {
     const does = failing(() => 'unstage', status.DEADLINE_EXCEEDED);
     const driver = await register({ capabilities: ['STAGE_UNSTAGE_VOLUME'], does });
     await mount(pod('a'));
-    await expect(manager.unmount('a')).rejects.toThrow('refused');
+    await manager.unmount('a');
+    await eventually(async () => expect(await messages('FailedUnmount')).toHaveLength(1));
     driver.take();
     await mount(pod('b'));
-    await manager.unmount('a');
-    expect(driver.take()).toEqual(['stage', 'publish', 'unpublish']);
+    await fixture.clock.advance(60_000);
+    await manager.unstaged('a');
+    expect(driver.take()).toEqual(['stage', 'publish']);
   });
 
-  it('gives up the attachment that it waited for once the CSIDriver requires none', async () => {
+  it('lets its pod go while the driver is still unstaging it, and stays in use', async () => {
     await persistent();
-    await register();
-    const inUse = async () => (await fixture.client.resource(nodes).get('', 'node')).status.volumesInUse ?? [];
-    const failed = expect(mount(pod('a'))).rejects.toThrow('unattached volumes=[v]');
-    await eventually(async () => expect(await inUse()).toEqual([volumeName]));
-    await announce({ attachRequired: false });
-    await fixture.clock.advance(123_000);
-    await failed;
+    await attach();
+    const hang = Promise.withResolvers();
+    const does = (method: string) => method === 'unstage' && hang.promise;
+    const driver = await register({ capabilities: ['STAGE_UNSTAGE_VOLUME'], does });
     await mount(pod('a'));
+    await manager.remove('a');
+    expect(await manager.mountedPods()).toEqual([]);
+    await eventually(() => expect(driver.calls.at(-1)?.method).toBe('unstage'));
+    expect(await inUse()).toEqual([volumeName]);
+    hang.resolve(undefined);
+    await manager.unstaged('a');
     expect(await inUse()).toEqual([]);
   });
+
+  it('stays in use, also across an agent restart, until a failing unstage succeeds', async () => {
+    await persistent();
+    await attach();
+    let step = 'unstage';
+    const driver = await register({
+      capabilities: ['STAGE_UNSTAGE_VOLUME'],
+      does: failing(() => step, status.INTERNAL),
+    });
+    await mount(pod('a'));
+    await manager.remove('a');
+    await eventually(async () =>
+      expect((await fixture.client.resource(events).list('')).items).toMatchObject([
+        {
+          involvedObject: { kind: 'Node', name: 'node' },
+          reason: 'FailedUnmount',
+          message: 'UnmountDevice failed for volume "pv" : rpc error: code = Internal desc = refused',
+        },
+      ]),
+    );
+    await stop();
+    driver.take();
+    await start();
+    await advanceUntil(1_000, () => expect(driver.take()).toContain('unstage'));
+    expect(await inUse()).toEqual([volumeName]);
+    step = '';
+    await advanceUntil(1_000, async () => expect(await inUse()).toEqual([]));
+    await eventually(async () => expect(await readdir(join(root, 'plugins/skiff.dev/unstaging'))).toEqual([]));
+  });
+
+  it('waits ten minutes for a driver that is gone, if nothing is mounted', async () => {
+    await persistent();
+    await attach();
+    const driver = await register({ capabilities: ['STAGE_UNSTAGE_VOLUME'] });
+    await mount(pod('a'));
+    driver.close();
+    await eventually(async () => expect(await driversOfNode()).toEqual([]));
+    const since = fixture.clock.now();
+    await manager.remove('a');
+    await advanceUntil(30_000, async () => expect(await inUse()).toEqual([]));
+    expect(fixture.clock.now() - since).toBeGreaterThanOrEqual(600_000);
+    expect((await messages('FailedUnmount'))[0]).toContain('not found in the list of registered CSI drivers');
+  });
+
+  it('is unstaged before its pod goes if that cannot be recorded', async () => {
+    await persistent();
+    await attach();
+    const driver = await register({ capabilities: ['STAGE_UNSTAGE_VOLUME'] });
+    await mount(pod('a'));
+    await symlink('missing/too', join(root, 'plugins', 'skiff.dev'));
+    await manager.remove('a');
+    expect(driver.take()).toEqual(['stage', 'publish', 'unpublish', 'unstage']);
+    expect(await inUse()).toEqual([]);
+  });
+
+  it('gives up the attachment that it waits for once the CSIDriver requires none', async () => {
+    await persistent();
+    await register();
+    const mounted = mount(pod('a'));
+    await eventually(async () => expect(await inUse()).toEqual([volumeName]));
+    await announce({ attachRequired: false });
+    await fixture.clock.advance(10_000);
+    await mounted;
+    expect(await inUse()).toEqual([]);
+  });
+
+  it('keeps the attachment that it was mounted with although the CSIDriver requires none', async () => {
+    await persistent();
+    await attach();
+    const driver = await register();
+    await mount(pod('a'));
+    await announce({ attachRequired: false });
+    for (const registrations of [2, 3]) {
+      await stop();
+      await start();
+      await eventually(() => expect(driver.registrations).toHaveLength(registrations));
+      await mount(pod('a'));
+      expect(await inUse()).toEqual([volumeName]);
+    }
+  });
+
+  it.each([
+    [{ nodeAllocatableUpdatePeriodSeconds: 3600 }, status.RESOURCE_EXHAUSTED, 'AttachLimitError', 3],
+    [{ nodeAllocatableUpdatePeriodSeconds: 3600 }, status.INTERNAL, 'Error', 7],
+    [{}, status.RESOURCE_EXHAUSTED, 'Error', 7],
+  ])(
+    'with the CSIDriver %j and attach error %i, fails with %s and leaves the limit at %i',
+    async (spec, errorCode, name, count) => {
+      await announce(spec);
+      await persistent();
+      await attach({ attached: false, attachError: { message: 'no slot', errorCode } });
+      const info = { maxVolumesPerNode: '7' };
+      await register({ info });
+      info.maxVolumesPerNode = '3';
+      const failed = expect(mount(pod('a'))).rejects.toMatchObject({ name });
+      await eventually(async () => expect(await inUse()).toEqual([volumeName]));
+      await fixture.clock.advance(123_000);
+      await failed;
+      expect(await driversOfNode()).toMatchObject([{ allocatable: { count } }]);
+    },
+  );
 
   it('is torn down after an agent restart', async () => {
     await announce({ attachRequired: false });
@@ -425,7 +548,7 @@ describe('a persistent volume', () => {
     driver.registrations.length = 0;
     await start();
     await eventually(() => expect(driver.registrations).not.toEqual([]));
-    await manager.unmount('a');
+    await tearDown('a');
     expect(driver.take()).toEqual(['unpublish', 'unstage']);
     expect(await manager.mountedPods()).toEqual([]);
   });
@@ -445,7 +568,7 @@ describe('a persistent volume', () => {
     driver.registrations.length = 0;
     await start();
     await eventually(() => expect(driver.registrations).not.toEqual([]));
-    await manager.unmount('a');
+    await tearDown('a');
     expect(driver.take()).toEqual(calls);
     expect(await manager.mountedPods()).toEqual([]);
     await eventually(async () =>
@@ -575,7 +698,7 @@ describe('an inline ephemeral volume', () => {
     expect(driver.take()).toEqual(['publish']);
     await fixture.clock.advance(60_000);
     await eventually(() => expect(driver.take()).toEqual(['publish']));
-    await manager.unmount('a');
+    await tearDown('a');
     expect(driver.take()).toEqual(['unpublish']);
   });
 

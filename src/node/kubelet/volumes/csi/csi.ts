@@ -29,20 +29,23 @@ export interface CsiOptions {
 
 /** Starts CSI driver registration and volume handling. */
 export async function startCsi(options: CsiOptions): Promise<{ readonly volumes: CsiVolumes; stop(): Promise<void> }> {
-  const { client, clock, log, mounter, nodeName, nodes, plugins, rootDir } = options;
+  const { client, clock, log, nodeName, nodes, plugins, rootDir } = options;
   const paths = new CsiPaths(rootDir);
   const recorder = createEventRecorder({ client, component: 'kubelet', host: nodeName, clock, log });
   const records = new VolumeRecords(paths, corruptionReporter(recorder, nodeName));
-  const inUse = (await records.all()).filter(({ attachmentID }) => attachmentID);
+  const unstaging = await records.unstaging();
+  const inUse = [...(await records.all()), ...unstaging].filter(({ attachmentID }) => attachmentID);
   const attachments = new Attachments({ client, nodes, nodeName, clock, inUse });
   const drivers = new Drivers({ client, nodes, nodeName, builtIn: options.builtIn, clock, log });
   plugins.handle('CSIPlugin', (plugin) => drivers.register(plugin));
   const repair = (seen: Node) =>
     void attachments.repair(seen).catch((error: unknown) => log.warn({ err: error }, 'cannot update volumesInUse'));
   const removeHandler = nodes.addHandler({ onAdd: repair, onUpdate: (_, seen) => repair(seen) });
+  const volumes = new CsiVolumes({ ...options, drivers, attachments, paths, records, recorder, unstaging });
   return {
-    volumes: new CsiVolumes({ client, nodeName, drivers, attachments, paths, records, recorder, mounter, clock }),
+    volumes,
     async stop() {
+      volumes.stop();
       removeHandler();
       await drivers.stop();
       await recorder.stop();

@@ -1,6 +1,6 @@
 import { existsSync, mkdirSync } from 'node:fs';
 import { readdir, rm } from 'node:fs/promises';
-import { basename, dirname } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import * as v from 'valibot';
 import { ignoreErrno } from '../../../../lib/errors/errno.ts';
 import { stateFile } from '../../../../lib/fs/state-file.ts';
@@ -23,6 +23,12 @@ export interface VolumeRecord {
   readonly podName?: string;
   readonly podNamespace?: string;
 }
+
+/** Identifies a volume, which several pods or PersistentVolumes may name. */
+export const volumeKey = ({ driverName, volumeHandle }: Pick<VolumeRecord, 'driverName' | 'volumeHandle'>): string =>
+  `${driverName}^${volumeHandle}`;
+
+const FILE = 'vol_data.json';
 
 const recordSchema: Schema<VolumeRecord> = v.looseObject({
   ...v.entriesFromList(['specVolID', 'volumeHandle', 'driverName', 'attachmentID'], v.string()),
@@ -60,7 +66,25 @@ export class VolumeRecords {
 
   /** Synchronous, so that an unmount cannot miss a record that is being written. */
   write(podUid: string, record: VolumeRecord): void {
-    const path = this.#paths.record(podUid, record.specVolID);
+    this.#write(this.#paths.record(podUid, record.specVolID), record);
+  }
+
+  /** Keeps a volume's record beyond its last pod. */
+  writeUnstaging(record: VolumeRecord): void {
+    this.#write(join(this.#paths.unstagingDir(volumeKey(record)), FILE), record);
+  }
+
+  async removeUnstaging(record: VolumeRecord): Promise<void> {
+    await rm(this.#paths.unstagingDir(volumeKey(record)), { recursive: true, force: true });
+  }
+
+  /** The volumes that may still be staged for a pod that has gone. */
+  async unstaging(): Promise<VolumeRecord[]> {
+    const names = await entries(this.#paths.unstaging);
+    return names.flatMap((name) => this.#read(join(this.#paths.unstaging, name, FILE)) ?? []);
+  }
+
+  #write(path: string, record: VolumeRecord): void {
     mkdirSync(dirname(path), { recursive: true, mode: 0o750 });
     writeBoth(path, record);
     this.#lost.delete(path);

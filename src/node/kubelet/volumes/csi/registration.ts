@@ -92,6 +92,12 @@ export class Drivers {
     return deregister;
   }
 
+  /** Asks a driver for its volume limit now. */
+  async updateLimit(name: string): Promise<void> {
+    const instance = this.#instances.findLast((one) => one.name === name);
+    if (instance) await this.#updateLimit(instance);
+  }
+
   async stop(): Promise<void> {
     this.#stopped = true;
     this.#removeHandler();
@@ -106,9 +112,11 @@ export class Drivers {
 
   /** The rest of a driver's entry in the CSINode is immutable. */
   async #updateLimit(instance: Instance): Promise<void> {
-    const { maxVolumesPerNode } = await instance.driver.info();
-    if (maxVolumesPerNode === instance.info.maxVolumesPerNode) return;
-    instance.info = { ...instance.info, maxVolumesPerNode };
+    const info = await instance.driver.info().catch((error: unknown) => {
+      this.#options.log.warn({ err: error, driver: instance.name }, 'cannot update the volume limit');
+    });
+    if (!info || info.maxVolumesPerNode === instance.info.maxVolumesPerNode) return;
+    instance.info = { ...instance.info, maxVolumesPerNode: info.maxVolumesPerNode };
     await this.#publishEventually();
   }
 

@@ -8,6 +8,7 @@ import { quantityUnits } from '../../../../kube/schema/scalars/quantity.ts';
 import type { Clock } from '../../../../lib/async/clock.ts';
 import { KeyedLock } from '../../../../lib/async/keyed-lock.ts';
 import { untilAborted } from '../../../../lib/async/until-aborted.ts';
+import type { Logger } from '../../../../lib/log.ts';
 import { rpcMessage } from '../../../container-runtime/util/rpc-error.ts';
 import { podUid } from '../../container/pod.ts';
 import { reportIfSlow } from '../../util/slow-call.ts';
@@ -16,13 +17,15 @@ import type { Mounter } from '../util/mounter.ts';
 import { applyFsGroup } from '../util/ownership.ts';
 import { ServiceAccountTokens } from '../util/tokens.ts';
 import type { VolumeUsage } from '../util/volume-usage.ts';
-import type { Attachments } from './attachment.ts';
+import { type Attachments, NotAttachedError } from './attachment.ts';
 import { type CsiDriver, isFinal } from './driver.ts';
 import { expandVolume, needsExpansion } from './expansion.ts';
 import type { CsiPaths } from './paths.ts';
 import { driverObject, podInfo, secretData } from './pod-info.ts';
-import type { VolumeRecord, VolumeRecords } from './records.ts';
+import { type VolumeRecord, type VolumeRecords, volumeKey } from './records.ts';
+import type { Drivers } from './registration.ts';
 import { type CsiSource, capabilityOf, supportsFsGroup } from './source.ts';
+import { Unstaging } from './unstaging.ts';
 
 /** Interval for requiresRepublish and for checking whether a volume needs expansion. */
 const REFRESH = 60_000;
@@ -30,13 +33,16 @@ const REFRESH = 60_000;
 export interface CsiVolumesOptions {
   readonly client: Client;
   readonly nodeName: string;
-  readonly drivers: { get(name: string): CsiDriver | undefined };
+  readonly drivers: Pick<Drivers, 'get' | 'updateLimit'>;
   readonly attachments: Attachments;
   readonly paths: CsiPaths;
   readonly records: VolumeRecords;
   readonly recorder: EventRecorder;
   readonly mounter: Pick<Mounter, 'mountsBelow'>;
+  /** What an earlier agent has left to unstage. */
+  readonly unstaging: readonly VolumeRecord[];
   readonly clock: Clock;
+  readonly log: Logger;
   readonly random?: () => number;
 }
 
@@ -59,11 +65,25 @@ export class CsiVolumes {
   readonly #published = new Map<string, boolean>();
   /** Staging and target paths at which no call can have had an effect. Those of an earlier agent are never among them. */
   readonly #untouched = new Set<string>();
+  readonly #unstaging: Unstaging;
 
   constructor(options: CsiVolumesOptions) {
     this.#options = options;
     this.#records = options.records;
     this.#tokens = new ServiceAccountTokens(options.client, options.clock, options.random ?? Math.random);
+    this.#unstaging = new Unstaging(options, (record, awaitsDriver) =>
+      this.#lock.run(volumeKey(record), () => this.#unstage(record, awaitsDriver)),
+    );
+    for (const record of options.unstaging) this.#unstaging.start(record);
+  }
+
+  stop(): void {
+    this.#unstaging.stop();
+  }
+
+  /** Resolves when the volumes that `unmount` has left to the background are unstaged, or have a new pod. */
+  unstaged(podUid: string): Promise<void> {
+    return this.#unstaging.settled(podUid);
   }
 
   /** Returns the volume's path and when to call again. Rejects with the message of a FailedMount event. */
@@ -93,7 +113,7 @@ export class CsiVolumes {
     return (await driver.capabilities()).has('GET_VOLUME_STATS') ? driver.usage(handle, path) : undefined;
   }
 
-  /** Tears down a pod's volumes. Its containers must have stopped. */
+  /** Unpublishes a pod's volumes, and begins to unstage them. Its containers must have stopped. */
   async unmount(podUid: string): Promise<void> {
     for (const record of await this.#records.of(podUid)) {
       const { driverName: driver, volumeHandle: handle, specVolID, podName, podNamespace } = record;
@@ -116,13 +136,33 @@ export class CsiVolumes {
     await (await this.#driverBehind(driverName, path))?.unpublish(volumeHandle, path);
     this.#published.delete(path);
     if (volumeMode === 'Block') await removeEmpty(dirname(path));
-    if (record.volumeLifecycleMode === 'Persistent') await this.#unstage(podUid, record);
+    const isLast = record.volumeLifecycleMode === 'Persistent' && (await this.#users(record, podUid)).length === 0;
+    const isHandedOver = isLast && this.#handOver(record);
+    // A full disk must not keep the pod whose deletion would free it.
+    if (isLast && !isHandedOver) await this.#unstage(record, false, podUid);
     await this.#records.remove(podUid, record);
     this.#untouched.delete(path);
+    if (isHandedOver) this.#unstaging.start(record, podUid);
+  }
+
+  /** Records a volume for unstaging after its pod has gone. Returns whether that could be written. */
+  #handOver(record: VolumeRecord): boolean {
+    const { attachments, log, nodeName } = this.#options;
+    const { driverName, specVolID: volume, volumeHandle } = record;
+    // An earlier pod may have staged it with an attachment.
+    const isAttached = record.attachmentID || attachments.isInUse(driverName, volumeHandle);
+    const attachmentID = isAttached ? attachmentName(driverName, volumeHandle, nodeName) : '';
+    try {
+      this.#records.writeUnstaging({ ...record, attachmentID });
+      return true;
+    } catch (error) {
+      log.warn({ err: error, volume }, 'cannot record a volume for unstaging, so its pod waits for that');
+      return false;
+    }
   }
 
   async #setUp(pod: Pod, source: CsiSource, path: string, signal: AbortSignal): Promise<void> {
-    const { attachments, client, nodeName } = this.#options;
+    const { client, nodeName } = this.#options;
     const { driver, handle, isBlock, name, persistent } = source;
     const about = await driverObject(client, source);
     const isAttached = !!persistent && (about?.spec.attachRequired ?? true);
@@ -148,7 +188,8 @@ export class CsiVolumes {
     // From here on the volume counts as in use, even if the mount fails.
     await locked(() => this.#begin(podUid(pod), record, path, signal));
     signal.throwIfAborted();
-    const context = isAttached ? await attachments.wait(driver, handle, signal) : {};
+    const context = isAttached ? await this.#awaitAttachment(source, signal) : {};
+    if (!context) return this.#setUp(pod, source, path, signal);
     await locked(async () => {
       const staging = await this.#stage(pod, source, context).catch((error: unknown) => {
         throw new VolumeError(isBlock ? 'MapVolume.SetUpDevice' : 'MountVolume.MountDevice', name, error);
@@ -160,29 +201,52 @@ export class CsiVolumes {
     });
   }
 
+  /** Returns the publish context, or undefined if the CSIDriver has stopped requiring an attachment. */
+  async #awaitAttachment(source: CsiSource, signal: AbortSignal): Promise<Texts | undefined> {
+    const { attachments, client, drivers } = this.#options;
+    const spec = async () => (await driverObject(client, source))?.spec;
+    const isRequired = async () => (await spec())?.attachRequired ?? true;
+    try {
+      return await attachments.wait(source.driver, source.handle, isRequired, signal);
+    } catch (error) {
+      if (!(error instanceof NotAttachedError) || !(await spec())?.nodeAllocatableUpdatePeriodSeconds) throw error;
+      if (!(await attachments.isExhausted(source.driver, source.handle))) throw error;
+      await drivers.updateLimit(source.driver);
+      throw new NotAttachedError({ isOverLimit: true });
+    }
+  }
+
   /** Records that a pod uses the volume. */
   async #begin(podUid: string, record: VolumeRecord, path: string, signal: AbortSignal): Promise<void> {
-    const { attachments, paths } = this.#options;
-    const { attachmentID, driverName, specVolID, volumeHandle, volumeMode } = record;
-    if (this.#published.has(path)) return this.#records.write(podUid, record);
-    const others = await this.#otherUsers(podUid, record);
-    const isKnown = (await this.#records.of(podUid)).some((one) => one.specVolID === specVolID);
-    const isNew = !isKnown && !this.#records.isLost(specVolID);
+    const { attachments } = this.#options;
+    const { attachmentID, driverName, specVolID, volumeHandle } = record;
+    const known = (await this.#records.of(podUid)).find((one) => one.specVolID === specVolID);
+    const isUntouched = () => this.#untouched.has(path) && this.#untouched.has(this.#stagingOf(record));
+    // A volume that was set up with an attachment keeps it, whatever the CSIDriver says now.
+    const kept = (!isUntouched() && known?.attachmentID) || attachmentID;
+    if (this.#published.has(path)) return this.#records.write(podUid, { ...record, attachmentID: kept });
+    const left = (await this.#records.unstaging()).filter((one) => volumeKey(one) === volumeKey(record));
+    const others = [...(await this.#users(record, podUid)), ...left];
+    const isNew = !known && !this.#records.isLost(specVolID);
     // A teardown that began meanwhile would miss the record.
     signal.throwIfAborted();
-    this.#records.write(podUid, record);
+    this.#records.write(podUid, { ...record, attachmentID: kept });
     if (isNew) this.#untouched.add(path);
     if (isNew && others.length === 0 && record.volumeLifecycleMode === 'Persistent')
-      this.#untouched.add(paths.staging(driverName, volumeHandle, specVolID, volumeMode === 'Block'));
+      this.#untouched.add(this.#stagingOf(record));
     // The CSIDriver may have stopped requiring the attachment that an earlier attempt waited for.
-    const needsNoAttachment = !attachmentID && this.#untouched.has(path) && others.every((one) => !one.attachmentID);
+    const needsNoAttachment = !attachmentID && isUntouched() && others.every((one) => !one.attachmentID);
     if (needsNoAttachment && attachments.isInUse(driverName, volumeHandle))
       await attachments.release(driverName, volumeHandle);
   }
 
-  async #otherUsers(podUid: string, { driverName, volumeHandle }: VolumeRecord): Promise<VolumeRecord[]> {
-    const others = await this.#records.all(podUid);
-    return others.filter((other) => other.driverName === driverName && other.volumeHandle === volumeHandle);
+  /** The records of the pods that use a volume. */
+  async #users(record: VolumeRecord, except?: string): Promise<VolumeRecord[]> {
+    return (await this.#records.all(except)).filter((other) => volumeKey(other) === volumeKey(record));
+  }
+
+  #stagingOf({ driverName, specVolID, volumeHandle, volumeMode }: VolumeRecord): string {
+    return this.#options.paths.staging(driverName, volumeHandle, specVolID, volumeMode === 'Block');
   }
 
   /** Awaits a call that sets up `path`. A driver that refused it may refuse the teardown too, as for a missing disk. */
@@ -250,14 +314,16 @@ export class CsiVolumes {
     if (supportsFsGroup(source, about) && !capabilities.has('VOLUME_MOUNT_GROUP')) await applyFsGroup(pod, path);
   }
 
-  /** Unstages and releases a volume once no other pod on the node uses it. */
-  async #unstage(podUid: string, record: VolumeRecord): Promise<void> {
-    const { attachments, paths } = this.#options;
+  /** Unstages and releases a volume, unless a pod other than `leaving` uses it. That pod's teardown then starts over. */
+  async #unstage(record: VolumeRecord, awaitsDriver: boolean, leaving?: string): Promise<void> {
+    const { attachments } = this.#options;
     const { attachmentID, driverName, specVolID, volumeHandle, volumeMode } = record;
-    if ((await this.#otherUsers(podUid, record)).length > 0) return;
-    if (this.#records.isLost(specVolID)) return;
-    const path = paths.staging(driverName, volumeHandle, specVolID, volumeMode === 'Block');
-    const driver = await this.#driverBehind(driverName, path);
+    if ((await this.#users(record, leaving)).length > 0) return;
+    if (this.#records.isLost(specVolID)) throw new Error('a pod whose vol_data.json is lost may still use it');
+    const path = this.#stagingOf(record);
+    // A volume can be staged without a mount, as a block device is.
+    const mayBeStaged = awaitsDriver && !this.#untouched.has(path);
+    const driver = mayBeStaged ? this.#driver(driverName) : await this.#driverBehind(driverName, path);
     // A call that fails may have unstaged the volume all the same, so the next pod must stage it again.
     this.#staged.delete(path);
     if ((await driver?.capabilities())?.has('STAGE_UNSTAGE_VOLUME')) await driver?.unstage(volumeHandle, path);
@@ -265,6 +331,7 @@ export class CsiVolumes {
     if (volumeMode !== 'Block') await removeEmpty(dirname(path));
     if (attachmentID || attachments.isInUse(driverName, volumeHandle))
       await attachments.release(driverName, volumeHandle);
+    await this.#records.removeUnstaging(record);
     this.#untouched.delete(path);
   }
 
@@ -305,7 +372,7 @@ export class CsiVolumes {
   }
 
   #serialize<T>({ driver, handle }: Identity, work: () => Promise<T>): Promise<T> {
-    return this.#lock.run(`${driver}^${handle}`, work);
+    return this.#lock.run(volumeKey({ driverName: driver, volumeHandle: handle }), work);
   }
 }
 

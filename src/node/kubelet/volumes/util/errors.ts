@@ -1,8 +1,10 @@
 import { quote } from '../../../../kube/schema/messages/quote.ts';
 import { rpcMessage } from '../../../container-runtime/util/rpc-error.ts';
 
-const unable = (volume: string, unattached: string, unresolved: string, why: string) =>
-  `Unable to attach or mount volumes: unmounted volumes=[${volume}], unattached volumes=[${unattached}], failed to process volumes=[${unresolved}]: ${why}`;
+const pending = (volume: string, unattached: string, unresolved: string, why: string) =>
+  `unmounted volumes=[${volume}], unattached volumes=[${unattached}], failed to process volumes=[${unresolved}]: ${why}`;
+
+const unable = (...details: Parameters<typeof pending>) => `Unable to attach or mount volumes: ${pending(...details)}`;
 
 /** A volume cannot be resolved. The message is that of a FailedMount event. */
 export class UnresolvedVolumeError extends Error {
@@ -15,6 +17,17 @@ export class UnresolvedVolumeError extends Error {
 /** The FailedMount error for an attach timeout. */
 export const notAttached = (volume: string): Error =>
   new Error(unable(volume, volume, '', 'context deadline exceeded'));
+
+/** The node can attach no more volumes. That fails the pod, so that its controller can replace it on another node. */
+export class AttachLimitError extends Error {
+  override readonly name = 'AttachLimitError';
+  readonly reason = 'VolumeAttachmentLimitExceeded';
+
+  constructor(volume: string) {
+    const details = pending(volume, volume, '', 'context deadline exceeded');
+    super(`Node has reached its volume attachment limit, rejecting pod. ${details}`);
+  }
+}
 
 /** A failed volume operation, with the message of a FailedMount event. */
 export class VolumeError extends Error {
