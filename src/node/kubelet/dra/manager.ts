@@ -182,7 +182,8 @@ export class DraManager {
     } else {
       entry.devices = undefined;
       this.#save();
-      await allOrFirstError(claim.drivers.map((name) => this.#unprepareWith(name, pod, claim)));
+      const drivers = claim.drivers.filter((name) => !claim.skipsUnprepare?.includes(name));
+      await allOrFirstError(drivers.map((name) => this.#unprepareWith(name, pod, claim)));
       this.#entries.delete(claim.uid);
     }
     this.#save();

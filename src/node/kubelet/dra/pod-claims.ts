@@ -21,7 +21,10 @@ export interface ClaimUse {
 
 /** What is needed to unprepare a claim, even after it has been deleted. */
 export interface AllocatedClaim extends ClaimReference {
+  /** Those that prepare it. A driver whose devices all skip that needs no plugin on the node. */
   readonly drivers: readonly string[];
+  /** Those of `drivers` whose devices all skip NodeUnprepareResources. */
+  readonly skipsUnprepare?: readonly string[];
   /** "driver/pool/device" of the devices that no other claim may hold. */
   readonly exclusive: readonly string[];
 }
@@ -65,5 +68,22 @@ export function checkClaim(claim: ResourceClaim, pod: Pod, { generated }: PodCla
   const exclusive = results
     .filter(({ adminAccess, shareID }) => !adminAccess && !shareID)
     .map(({ driver, pool, device }) => `${driver}/${pool}/${device}`);
-  return { namespace, name, uid, drivers: [...new Set(results.map(({ driver }) => driver))], exclusive };
+  const needing = (call: 'NodePrepareResources' | 'NodeUnprepareResources') => {
+    const needed = results.filter(
+      ({ skipNodeOperations: skipped }) => !skipped?.includes('*') && !skipped?.includes(call),
+    );
+    return new Set(needed.map(({ driver }) => driver));
+  };
+  // The API lets a device skip the first call only together with the second.
+  const drivers = needing('NodePrepareResources');
+  const unpreparing = needing('NodeUnprepareResources');
+  const skipsUnprepare = [...drivers].filter((driver) => !unpreparing.has(driver));
+  return {
+    namespace,
+    name,
+    uid,
+    drivers: [...drivers],
+    exclusive,
+    ...(skipsUnprepare.length > 0 && { skipsUnprepare }),
+  };
 }
