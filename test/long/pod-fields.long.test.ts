@@ -115,11 +115,11 @@ describe.skipIf(skip)("Debian 12's containerd 1.6 and crun", () => {
     expect(JSON.parse(stdout).Runtime.Name).toBe('io.containerd.other.v2');
   });
 
-  it('refuses a read-only mount whose submounts a handler would leave writable', async () => {
+  it('warns about a read-only mount whose submounts a handler would leave writable', async () => {
     const [mounts, volumes] = mountOf({ hostPath: { path: nestedMount() } }, { readOnly: true });
-    await createPod(cluster, 'submounts', { image, ...mounts }, { ...volumes, runtimeClassName: 'other' });
+    await run('submounts', mounts, { ...volumes, runtimeClassName: 'other' });
     await eventually(async () =>
-      expect(await cluster.field('pod/submounts', '..waiting.message')).toContain('would be writable'),
+      expect(await cluster.kubectl('describe pod/submounts')).toContain('SubmountsWritable'),
     );
     await cluster.kubectl('delete pod/submounts');
   });

@@ -1,4 +1,6 @@
+import type { Pod } from '../../kube/api/core/v1.gen.ts';
 import type { ComponentManager } from '../../kube/component-base/component.ts';
+import { podDescription } from './container/pod.ts';
 import type { KubeletCore } from './core.ts';
 import { nodeReference } from './node/node-status.ts';
 import type { WorkerContext } from './pods/worker-context.ts';
@@ -20,13 +22,17 @@ export function startStaticPods(manager: ComponentManager, core: KubeletCore, co
     log.warn({ reason }, problem);
     recorder.event(nodeReference(nodeName), 'Warning', reason, problem);
   };
+  const warn = (pod: Pod, message: string) => {
+    log.warn({ pod: podDescription(pod) }, message);
+    recorder.event(pod, 'Warning', 'ManifestPartlyIgnored', message);
+  };
   const sources = manifestSources(config).map(
     (source) =>
       new StaticPods({
         source,
         clock,
         log,
-        parse: (text) => parseManifest(text, { source: source.kind, nodeName, now: clock.now(), prepare }),
+        parse: (text) => parseManifest(text, { source: source.kind, nodeName, now: clock.now(), prepare, warn }),
         workers: {
           pods: () => workers.list().map(({ pod }) => pod),
           add: (pod) => workers.track(pod, context),

@@ -2,6 +2,7 @@
 
 import { resolve } from 'node:path';
 import { allContainers } from '../../../src/kube/api/helpers/pod-containers.ts';
+import { variableObjects } from '../../../src/node/kubelet/env/variables.ts';
 import type { Facts } from '../report.ts';
 import { wordsOf } from '../rest.ts';
 import { type Context, containerOf, nameIn } from './rules.ts';
@@ -79,8 +80,11 @@ export function isOwnEvent(event: string, context: Context): boolean {
     FailedPostStartHook: hook,
     FailedPreStopHook: container?.lifecycle?.preStop,
     InvalidEnvironmentVariable:
-      /: envFrom skips keys a, b in Secret \S+\/binary: /.test(event) &&
-      container?.envFrom?.some(({ secretRef }) => secretRef?.name === 'binary'),
+      /: (envFrom skips key b|U\+FFFD replaces the bytes that are not UTF-8 in key a) in Secret \S+\/binary: /.test(
+        event,
+      ) &&
+      container &&
+      variableObjects(container).some(({ kind, name }) => kind === 'secret' && name === 'binary'),
     FailedMount: spec.volumes,
     DNSConfigForming: spec.dnsConfig,
   };

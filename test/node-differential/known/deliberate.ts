@@ -208,6 +208,12 @@ export const deliberate: readonly KnownDifference[] = [
     },
   },
   {
+    reason: 'An empty projected source gets a warning',
+    when: ({ pod }) =>
+      !!pod.spec.volumes?.some(({ projected }) => projected?.sources?.some((one) => Object.keys(one).length === 0)),
+    matches: onlySkiff(/^event Warning ProjectedSourceEmpty pod: an empty source of the projected volume /),
+  },
+  {
     reason: 'A container that could not start has no start time, instead of 1970',
     matches: ({ fact, skiff }, { peer }) =>
       skiff === undefined && peer[fact.replace(/startedAt$/, 'reason')] === 'StartError' && fact.endsWith('startedAt'),

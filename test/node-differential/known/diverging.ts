@@ -28,13 +28,10 @@ import {
 } from './rules.ts';
 
 /** Whether the pod asks for what Skiff has refused it for, and the machine gives cause. */
-function deservesRefusal({ pod, peer, skiff, machines }: Context): boolean {
+function deservesRefusal({ pod, peer, skiff }: Context): boolean {
   const spec = JSON.stringify(pod.spec);
   const isPeerHeld = !Object.keys(peer).some((fact) => fact.startsWith('CreateContainer '));
   const causes: Record<string, boolean> = {
-    SELinuxNotSupported:
-      machines.skiff.paths.includes('/sys/fs/selinux/enforce') &&
-      /"seLinuxOptions":\{"(?![^}]*(spc|unconfined)_t")/.test(spec),
     EmptyDirMediumNotSupported: /"medium":"(?!Memory"|HugePages)/.test(spec),
     UserNamespacesNotSupported: pod.spec.hostUsers === false && isPeerHeld,
     RecursiveReadOnlyNotSupported:
@@ -74,9 +71,7 @@ const NO_MOUNT_POINT =
   /OCI runtime create failed: .*mount.* to .*(No such file|Not a directory|read-only file system)/i;
 const NOT_UTF8 = /string field contains invalid UTF-8/;
 const BINARY = /^couldn't use key \S+ in Secret \S+\/binary: a variable cannot hold binary data/;
-const WHOLE_VOLUME = /^subPathExpr ".*" expands to "[./]*", which is the whole volume/;
 const NO_USER = /^event Warning FailedCreatePodSandBox .* is specified without user/;
-const EMPTY_SOURCE = /^event Warning FailedMount pod: MountVolume.* : .*a projected source is empty or unsupported/;
 
 const awaitsVolumes = ({ peer, skiff }: Context) =>
   peer['status.phase'] === 'Pending' && [peer, skiff].every((facts) => has(facts, /^event Warning FailedMount /));
@@ -134,7 +129,7 @@ export const diverging: readonly KnownDifference[] = [
     matches: either(onlyPeer(NO_USER), onlyPeer(/^RunPodSandbox \S+\.runAsGroup\.value$/), sandboxHeldBy('peer')),
   },
   {
-    reason: 'Binary data of a Secret is refused for a variable. Kubernetes 1.34 fails later, or cuts the value',
+    reason: 'A NUL in a Secret is refused for a variable. Kubernetes 1.34 fails later, or cuts the value',
     when: refusesOnly(BINARY, ({ env = [] }, message) =>
       env.some(({ valueFrom }) => {
         const { name, key } = valueFrom?.secretKeyRef ?? {};
@@ -144,29 +139,15 @@ export const diverging: readonly KnownDifference[] = [
     matches: containersHeldBy('skiff', BINARY),
   },
   {
-    reason: 'envFrom skips binary data of a Secret. Kubernetes 1.34 cannot create the container',
+    reason:
+      'Bytes of a Secret that are not UTF-8 are replaced, as in later versions. Kubernetes 1.34 cannot create the container',
     when: startsDespite(NOT_UTF8),
     matches: containersHeldBy('peer', NOT_UTF8),
-  },
-  {
-    reason:
-      'A projected source that is empty, as after the server has dropped a newer field, keeps the pod from starting',
-    when: ({ pod, skiff }) =>
-      has(skiff, EMPTY_SOURCE) &&
-      !!pod.spec.volumes?.some(({ projected }) => projected?.sources?.some((one) => Object.keys(one).length === 0)),
-    matches: either(onlySkiff(EMPTY_SOURCE), sandboxHeldBy('skiff')),
   },
   {
     reason: 'A volume is mounted inside a read-only one that lacks the mount point, where Kubernetes fails',
     when: startsDespite(NO_MOUNT_POINT),
     matches: containersHeldBy('peer', NO_MOUNT_POINT),
-  },
-  {
-    reason: 'A subPathExpr that expands to the whole volume is refused',
-    when: refusesOnly(WHOLE_VOLUME, ({ volumeMounts = [] }, message) =>
-      volumeMounts.some(({ subPathExpr }) => message.startsWith(`subPathExpr "${subPathExpr}" `)),
-    ),
-    matches: containersHeldBy('skiff', WHOLE_VOLUME),
   },
   {
     reason: 'Kubernetes cannot start a container whose CPU limit is beyond the largest quota of the kernel',

@@ -484,14 +484,12 @@ export const examples: readonly (readonly [string, string | Example, ...(string 
     {
       facts: [
         'status.phase = Running => Failed',
-        'status.reason = => SELinuxNotSupported',
+        'status.reason = => EmptyDirMediumNotSupported',
         `status.message = => ${REJECTED} x is not supported on this node`,
       ],
-      a: { securityContext: { seLinuxOptions: { level: 's0' } } },
-      machine: { paths: ['/sys/fs/selinux/enforce'] },
+      spec: { volumes: [{ emptyDir: { medium: 'Tape' } }] },
     },
-    { a: {} },
-    { machine: {} },
+    { spec: {} },
     `${CONFIG}.called = => true`,
   ],
   [
@@ -537,13 +535,13 @@ export const examples: readonly (readonly [string, string | Example, ...(string 
     anotherContainer,
   ],
   [
-    'envFrom skips',
+    'not UTF-8 are replaced',
     {
       facts: [
         ...startsDespite('string field contains invalid UTF-8'),
         'status.phase = Pending => Running',
         'logs.a = waiting => stayin',
-        '+event Warning InvalidEnvironmentVariable a: envFrom skips keys a, b in Secret ns/binary: x',
+        '+event Warning InvalidEnvironmentVariable a: envFrom skips key b in Secret ns/binary: x',
       ],
       a: { envFrom: [{ secretRef: { name: 'binary' } }] },
     },
@@ -554,13 +552,12 @@ export const examples: readonly (readonly [string, string | Example, ...(string 
     `${A}.restartCount = 0 => 3`,
   ],
   [
-    'projected source',
+    'empty projected source',
     {
-      facts: ['+event Warning FailedMount pod: MountVolume : a projected source is empty or unsupported'],
+      facts: ['+event Warning ProjectedSourceEmpty pod: an empty source of the projected volume "v"'],
       spec: { volumes: [{ projected: { sources: [{}] } }] },
     },
     { spec: {} },
-    `${A}.ready = => true`,
   ],
   [
     'lacks the mount point',
@@ -571,15 +568,6 @@ export const examples: readonly (readonly [string, string | Example, ...(string 
       ],
     },
     `${CONFIG}.args = a => b`,
-  ],
-  [
-    'whole volume',
-    {
-      facts: waitsFor('subPathExpr "$(A)" expands to ".", which is the whole volume'),
-      a: { volumeMounts: [{ mountPath: '/v', subPathExpr: '$(A)' }] },
-    },
-    { a: {} },
-    { facts: waitsFor('subPathExpr "$(A)" expands to "a", which is the whole volume') },
   ],
   [
     'largest quota',

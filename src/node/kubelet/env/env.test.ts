@@ -80,15 +80,23 @@ describe('a Secret with binary data', () => {
     await fixture.client.resource(secrets).create('shop', { metadata: { name: 'binary' }, data });
   });
 
-  it.each(['latin', 'nul'])('refuses a reference to the key %s, without its value', (key) =>
-    expect(
-      run({ env: [{ name: 'X', valueFrom: { secretKeyRef: { name: 'binary', key, optional: true } } }] }),
-    ).rejects.toThrow(`couldn't use key ${key} in Secret shop/binary: a variable cannot hold binary data`),
-  );
+  const fromKey = (key: string) =>
+    run({ env: [{ name: 'X', valueFrom: { secretKeyRef: { name: 'binary', key, optional: true } } }] });
+  const changed = expect.stringContaining('U+FFFD replaces the bytes that are not UTF-8 in key latin in Secret');
 
-  it('gives envFrom only its text, and names the other keys', async () => {
-    expect(await run({ envFrom: [{ secretRef: { name: 'binary' } }] })).toEqual({ text: '\ufeffé' });
-    expect(warnings).toEqual([expect.stringContaining('envFrom skips keys latin, nul in Secret shop/binary')]);
+  it('refuses a reference to a key with a NUL, without its value', () =>
+    expect(fromKey('nul')).rejects.toThrow(
+      "couldn't use key nul in Secret shop/binary: a variable cannot hold binary data",
+    ));
+
+  it('replaces bytes that are not UTF-8, with a warning', async () => {
+    expect(await fromKey('latin')).toEqual({ X: 'k\ufffd' });
+    expect(warnings).toEqual([changed]);
+  });
+
+  it('gives envFrom the keys without a NUL, and names the others', async () => {
+    expect(await run({ envFrom: [{ secretRef: { name: 'binary' } }] })).toEqual({ latin: 'k\ufffd', text: '\ufeffé' });
+    expect(warnings).toEqual([changed, expect.stringContaining('envFrom skips key nul in Secret shop/binary')]);
   });
 });
 

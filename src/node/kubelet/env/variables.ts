@@ -11,12 +11,15 @@ import type {
 import type { AnyContainer } from '../../../kube/api/helpers/pod-containers.ts';
 import { quote } from '../../../kube/schema/messages/quote.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
+import { hasInvalidBytes } from '../../../lib/fs/text-file.ts';
 import { expand } from '../util/expand.ts';
+import { decodeText } from './decode-text.ts';
 import { metadataField, type NodeAllocatable, resourceField } from './downward-api.ts';
 import { serviceVariables, visibleServices } from './services.ts';
 import { ContainerConfigError } from './types.ts';
 
 const MAX_NAMED_KEYS = 10;
+const REPLACED = 'U+FFFD replaces the bytes that are not UTF-8 in';
 
 /** A lookup returns undefined for what does not exist, and throws if it could not be read. */
 export interface VariableSources {
@@ -27,7 +30,7 @@ export interface VariableSources {
   readonly allocatable: NodeAllocatable;
   readonly podIPs: readonly string[];
   readonly hostIPs: readonly string[];
-  /** Reports variables that are left out. */
+  /** Reports variables that are left out or changed. */
   warn(message: string): void;
 }
 
@@ -94,12 +97,8 @@ class Resolution {
         for (const [key, value] of Object.entries(found?.data ?? {})) env.set(prefix + key, value);
       } else if (secretRef) {
         const found = this.#secret(secretRef.name ?? '', secretRef.optional ?? false);
-        const skipped: string[] = [];
-        for (const [key, value] of Object.entries(found?.data ?? {})) {
-          const text = asVariable(value);
-          if (text === undefined) skipped.push(key);
-          else env.set(prefix + key, text);
-        }
+        const { values, skipped } = this.#secretValues(secretRef.name ?? '', found?.data ?? {});
+        for (const [key, text] of values) env.set(prefix + key, text);
         // Secrets often hold a keystore beside their passwords, so this must not keep the container from starting.
         if (skipped.length > 0) this.#sources.warn(`envFrom skips ${this.#binaryKeys(secretRef.name ?? '', skipped)}`);
       }
@@ -129,7 +128,7 @@ class Resolution {
       const { name = '', key, optional = false } = source.secretKeyRef;
       const found = this.#secret(name, optional);
       const value = found?.data && Object.hasOwn(found.data, key) ? found.data[key] : undefined;
-      const text = value === undefined ? undefined : asVariable(value);
+      const text = value === undefined ? undefined : this.#secretValues(name, { [key]: value }).values.get(key);
       if (text !== undefined) return text;
       if (value !== undefined) throw new ContainerConfigError(`couldn't use ${this.#binaryKeys(name, [key])}`);
       if (optional) return undefined;
@@ -137,6 +136,20 @@ class Resolution {
     }
     if (source.fileKeyRef) return this.#fromFile(source.fileKeyRef);
     throw new ContainerConfigError(`unsupported environment variable source: ${Object.keys(source).join(', ')}`);
+  }
+
+  /** A NUL ends a variable, so such keys are skipped. Other binary data is changed, as in Kubernetes. */
+  #secretValues(secret: string, data: Readonly<Record<string, string>>) {
+    const values = new Map<string, string>();
+    const [skipped, changed]: [string[], string[]] = [[], []];
+    for (const [key, base64] of Object.entries(data)) {
+      const bytes = Buffer.from(base64, 'base64');
+      if (bytes.includes(0)) skipped.push(key);
+      else values.set(key, decodeText(bytes));
+      if (values.has(key) && !isUtf8(bytes)) changed.push(key);
+    }
+    if (changed.length > 0) this.#sources.warn(`${REPLACED} ${this.#binaryKeys(secret, changed)}`);
+    return { values, skipped };
   }
 
   #binaryKeys(secret: string, keys: readonly string[]): string {
@@ -153,6 +166,7 @@ class Resolution {
     } catch (error) {
       throw new ContainerConfigError(`couldn't parse env ${file}: ${messageOf(error)}`);
     }
+    if (value && hasInvalidBytes(value)) this.#sources.warn(`${REPLACED} key ${quote(key)} of ${file}`);
     if (value !== undefined || optional) return value;
     throw new ContainerConfigError(`environment variable key ${quote(key)} not found in ${file}`);
   }
@@ -198,10 +212,4 @@ class Resolution {
   #secret(name: string, optional: boolean): Secret | undefined {
     return this.#object('secret', name, optional, () => this.#sources.secret(name));
   }
-}
-
-/** Undefined for bytes that would not arrive unchanged: the runtime's spec is JSON, and a NUL ends a variable. */
-function asVariable(base64: string): string | undefined {
-  const bytes = Buffer.from(base64, 'base64');
-  return isUtf8(bytes) && !bytes.includes(0) ? bytes.toString() : undefined;
 }

@@ -36,7 +36,7 @@ import type { PodIsolation } from './isolation.ts';
 import { discardKeptLayer, type KeptLayer, keptLayer } from './kept-layers.ts';
 import type { NetworkPolicyHooks } from './network-policy-hooks.ts';
 import { applyProcessLimits, type ProcessLimits, processLimits } from './process-limits.ts';
-import { rroMounts, withRroOption } from './recursive-read-only.ts';
+import { rroMounts, withRroOption, writableSubmounts } from './recursive-read-only.ts';
 import { checkRequiredMounts } from './required-mounts.ts';
 import { recordResolvConf } from './resolv-conf-sync.ts';
 import { podLogDir, type SandboxSettings, sandboxConfig } from './sandbox-config.ts';
@@ -182,7 +182,7 @@ export class Executor {
     await step('RunContainerError', () => cri.startContainer(id));
     this.#recordEvent(pod, container.name, 'Normal', 'Started', 'Container started');
     if (volumes.unenforcedOptions?.length) {
-      const message = `The container runtime may drop the mount options ${volumes.unenforcedOptions.join(', ')}; do not rely on them`;
+      const message = `The mount options ${volumes.unenforcedOptions.join(', ')} may have no effect in the container; do not rely on them`;
       recorder.event(pod, 'Warning', 'MountOptionsNotEnforced', message);
     }
     await this.#postStart(request, id, config.annotations[annotations.terminationMessageFile]);
@@ -265,6 +265,8 @@ export class Executor {
     const edits = await untilAborted(deviceEdits(pod, container.name, signal), signal);
     const { mounts, devices, warnings = [] } = await volumes.mountsFor(container.name, env);
     for (const warning of warnings) this.#recordEvent(pod, container.name, 'Warning', 'MountPointMissing', warning);
+    for (const warning of writableSubmounts(mounts, isolation))
+      this.#recordEvent(pod, container.name, 'Warning', 'SubmountsWritable', warning);
     const directory = join(podsDir, podUid(pod));
     const hosts = podFileMount(hostsFile(podsDir, podUid(pod)), '/etc/hosts');
     await mkdir(directory, { recursive: true, mode: 0o750 });

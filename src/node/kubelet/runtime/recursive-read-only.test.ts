@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { ContainerMount } from '../volumes/types.ts';
-import { recursionOf, withRroOption } from './recursive-read-only.ts';
+import { recursionOf, withRroOption, writableSubmounts } from './recursive-read-only.ts';
 
 const mount: ContainerMount = {
   hostPath: '/',
@@ -22,15 +22,20 @@ it.each<[Partial<ContainerMount>, string | undefined, string | undefined]>([
   expect(recursionOf({ ...mount, ...change }, { recursiveReadOnly: true, needsRroOption: true })).toBe(old);
 });
 
-it('refuses writable submounts on a node without the feature, unless the pod accepts them', () => {
+it('warns about writable submounts on a node without the feature, unless the pod accepts or forbids them', () => {
   const support = { recursiveReadOnly: false };
-  expect(() => recursionOf(mount, support)).toThrow(/\/host would be writable.*recursiveReadOnly: Disabled/);
+  expect(recursionOf(mount, support)).toBeUndefined();
+  expect(writableSubmounts([mount], support)).toEqual([expect.stringContaining('/host stay writable')]);
+  expect(writableSubmounts([mount], { recursiveReadOnly: true })).toEqual([]);
+  expect(() => recursionOf({ ...mount, recursiveReadOnly: 'Enabled' }, support)).toThrow('/host stay writable');
   for (const change of [
     { recursiveReadOnly: 'IfPossible' },
     { recursiveReadOnly: 'Disabled' },
     { hasSubmounts: false },
-  ])
+  ]) {
     expect(recursionOf({ ...mount, ...change }, support)).toBeUndefined();
+    expect(writableSubmounts([{ ...mount, ...change }], support)).toEqual([]);
+  }
 });
 
 it('adds the option to the named mounts of a spec, and fails for one that it lacks', () => {

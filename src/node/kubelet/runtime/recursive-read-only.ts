@@ -11,20 +11,29 @@ export interface RecursionSupport {
   readonly needsRroOption?: boolean;
 }
 
+const coversSubmounts = ({ readonly, recursiveReadOnly: mode, hasSubmounts }: ContainerMount): boolean =>
+  readonly && mode !== 'Disabled' && (mode !== undefined || hasSubmounts === true);
+
 /**
  * Where the mount is made recursive, if at all. CRI refuses it together with mount propagation, and containerd 1.x
- * ignores it. Throws ContainerConfigError if mounts below it would stay writable.
+ * ignores it. Throws ContainerConfigError if the pod insists on what the node cannot do.
  */
 export function recursionOf(mount: ContainerMount, support: RecursionSupport): 'CRI' | 'OCI spec' | undefined {
-  const { readonly, recursiveReadOnly: mode, hasSubmounts, propagation, containerPath } = mount;
-  if (!readonly || mode === 'Disabled' || (mode === undefined && !hasSubmounts)) return undefined;
+  if (!coversSubmounts(mount)) return undefined;
   if (support.recursiveReadOnly)
-    return support.needsRroOption || propagation !== 'PROPAGATION_PRIVATE' ? 'OCI spec' : 'CRI';
-  if (mode === 'IfPossible') return undefined;
-  throw new ContainerConfigError(
-    `the mounts below the read-only mount ${containerPath} would be writable: that needs Linux 5.12, and runc 1.1 or crun 1.8.6; to accept it, set recursiveReadOnly: Disabled`,
-  );
+    return support.needsRroOption || mount.propagation !== 'PROPAGATION_PRIVATE' ? 'OCI spec' : 'CRI';
+  if (mount.recursiveReadOnly === 'Enabled') throw new ContainerConfigError(writableBelow(mount));
+  return undefined;
 }
+
+const writableBelow = ({ containerPath }: ContainerMount): string =>
+  `the mounts below the read-only mount ${containerPath} stay writable: covering them needs Linux 5.12, and runc 1.1 or crun 1.8.6; to accept it, set recursiveReadOnly: IfPossible`;
+
+/** A warning for each mount that does not say what its submounts should be, on a node that leaves them writable. */
+export const writableSubmounts = (mounts: readonly ContainerMount[], support: RecursionSupport): string[] =>
+  support.recursiveReadOnly
+    ? []
+    : mounts.filter((mount) => coversSubmounts(mount) && !mount.recursiveReadOnly).map(writableBelow);
 
 /** The mounts that need `withRroOption`, and the container's annotations that report them in its status. */
 export function rroMounts(mounts: readonly ContainerMount[], support: RecursionSupport) {

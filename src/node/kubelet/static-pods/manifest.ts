@@ -10,6 +10,7 @@ import { isJsonObject } from '../../../kube/schema/json/json.ts';
 import { quote } from '../../../kube/schema/messages/quote.ts';
 import { formatTime } from '../../../kube/schema/scalars/time.ts';
 import { hasSeveralDocuments, parseYamlFile } from '../../../kube/schema/yaml/file.ts';
+import { listSome } from '../../../lib/list-some.ts';
 import { type StaticPodSource, staticPodUid } from '../container/static-pod.ts';
 
 /** Applies the API server's defaults to a pod, and returns why the mirror pod would be rejected, if so. */
@@ -20,6 +21,8 @@ export interface ManifestContext {
   readonly nodeName: string;
   readonly now: number;
   readonly prepare: PreparePod;
+  /** Reports the parts of a manifest that have no effect. Kubernetes ignores the same ones. */
+  readonly warn: (pod: Pod, message: string) => void;
 }
 
 const POD_TYPE = { apiVersion: 'v1', kind: 'Pod' };
@@ -27,18 +30,19 @@ const POD_TYPE = { apiVersion: 'v1', kind: 'Pod' };
 /** The static pods of a manifest, which is a Pod or a list of them. Throws an Error that names the cause. */
 export function parseManifest(text: string, context: ManifestContext): Pod[] {
   const { value, repeated } = parseYamlFile(text);
-  if (repeated.length > 0) throw new Error(repeated.join(', '));
-  if (hasSeveralDocuments(text)) throw new Error('it has more than one YAML document: give each pod its own file');
-  if (!isJsonObject(value) || (value.kind !== 'PodList' && value.kind !== 'List')) return [staticPod(value, context)];
+  const several = hasSeveralDocuments(text) ? ['all but the first YAML document (give each pod its own file)'] : [];
+  const ignored = [...repeated.map((key) => `the earlier value (${key})`), ...several];
+  if (!isJsonObject(value) || (value.kind !== 'PodList' && value.kind !== 'List'))
+    return [staticPod(value, context, ignored)];
   const items: unknown[] = Array.isArray(value.items) ? value.items : [];
-  return items.map((item) => staticPod(isJsonObject(item) ? { ...POD_TYPE, ...item } : item, context));
+  return items.map((item) => staticPod(isJsonObject(item) ? { ...POD_TYPE, ...item } : item, context, ignored));
 }
 
-function staticPod(value: unknown, { source, nodeName, now, prepare }: ManifestContext): Pod {
+function staticPod(value: unknown, context: ManifestContext, ignored: readonly string[]): Pod {
+  const { source, nodeName, now, prepare, warn } = context;
   if (!isJsonObject(value) || value.apiVersion !== 'v1' || value.kind !== 'Pod')
     throw new Error('expected a Pod of apiVersion v1');
   const { object, unknown } = decodeKind<Mutable<Pod>>(model.type('core/v1.Pod'), POD_TYPE, value, { defaults: true });
-  if (unknown.length > 0) throw new Error(unknown.map((path) => `unknown field ${quote(path)}`).join(', '));
   if (!object.metadata.name) throw new Error('metadata.name is required');
   const {
     labels,
@@ -79,7 +83,10 @@ function staticPod(value: unknown, { source, nodeName, now, prepare }: ManifestC
   };
   const problem = prepare(pod);
   if (problem) throw new Error(problem);
-  return { ...pod, status: { phase: 'Pending', qosClass: qosClass(pod.spec) } };
+  const result: Pod = { ...pod, status: { phase: 'Pending', qosClass: qosClass(pod.spec) } };
+  const parts = [...unknown.map((path) => `unknown field ${quote(path)}`), ...ignored];
+  if (parts.length > 0) warn(result, `The pod runs without these parts of its manifest: ${listSome(parts)}`);
+  return result;
 }
 
 const sortKeys = (_key: string, value: unknown) =>

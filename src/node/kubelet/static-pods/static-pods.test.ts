@@ -15,8 +15,8 @@ import { StaticPods } from './static-pods.ts';
 
 const manifest = (image = 'a', spec = '', name = 'web') =>
   `apiVersion: v1\nkind: Pod\nmetadata: {name: "${name}"}\nspec:\n  containers: [{name: c, image: ${image}}]\n  ${spec}\n`;
-const parse = (text: string, nodeName = 'n') =>
-  parseManifest(text, { source: 'file', nodeName, now: 0, prepare: prepareStaticPod });
+const parse = (text: string, nodeName = 'n', warn = (_pod: Pod, _message: string) => {}) =>
+  parseManifest(text, { source: 'file', nodeName, now: 0, prepare: prepareStaticPod, warn });
 const uidOf = (text: string, nodeName?: string) => parse(text, nodeName)[0]?.metadata.uid ?? '';
 
 describe('a manifest', () => {
@@ -41,14 +41,23 @@ describe('a manifest', () => {
   test.each([
     ['', 'expected a Pod'],
     [manifest().replace('Pod', 'Deployment'), 'expected a Pod'],
-    [manifest('a', 'hostNetwrk: true'), 'unknown field "spec.hostNetwrk"'],
     [manifest('a', 'restartPolicy: Sometimes'), 'spec.restartPolicy: Unsupported value'],
     [manifest('a', 'volumes: [{name: v, secret: {secretName: s}}]'), 'static pods may not reference secrets'],
     [manifest('a', '', '../x'), 'invalid name'],
     [manifest('a', '', ''), 'metadata.name is required'],
-    [`${manifest()}---\n${manifest()}`, 'more than one YAML document'],
   ])('is rejected: %#', (text, message) => {
     expect(() => parse(text)).toThrow(message);
+  });
+
+  test.each([
+    [manifest('a', 'hostNetwrk: true'), 'unknown field "spec.hostNetwrk"'],
+    [`${manifest()}---\n${manifest('b', '', 'other')}`, 'all but the first YAML document'],
+    [manifest('b', 'containers: [{name: c, image: a}]'), 'containers'],
+  ])('runs with a warning: %#', (text, message) => {
+    const warnings: string[][] = [];
+    const pods = parse(text, 'n', ({ metadata }, warning) => warnings.push([metadata.name, warning]));
+    expect(pods).toMatchObject([{ spec: { containers: [{ image: 'a' }] } }]);
+    expect(warnings).toEqual([['web-n', expect.stringContaining(message)]]);
   });
 });
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { Container, PodSpec } from '../../../kube/api/core/v1.gen.ts';
+import type { Container, PodSpec, Volume } from '../../../kube/api/core/v1.gen.ts';
 import { container, pod } from '../container/fixtures.testing.ts';
 import { capableNode, plainNode } from './fixtures.testing.ts';
 import { sysctlAllowlist } from './sysctls.ts';
@@ -9,6 +9,10 @@ const node = { ...plainNode, sysctls: sysctlAllowlist(['net/core/*', 'kernel.sem
 const sysctl = (name: string) => ({ securityContext: { sysctls: [{ name, value: '1' }] } });
 const localhost = { securityContext: { appArmorProfile: { type: 'Localhost', localhostProfile: 'x' } } } as const;
 const unconfined = { securityContext: { appArmorProfile: { type: 'Unconfined' } } } as const;
+const mounting = (source: Omit<Volume, 'name'>) => ({
+  containers: [container('a', { volumeMounts: [{ name: 'v', mountPath: '/v' }] })],
+  volumes: [{ name: 'v', ...source }],
+});
 
 it.each<[Partial<PodSpec>, string | undefined]>([
   [{ hostUsers: false }, 'UserNamespacesNotSupported'],
@@ -19,9 +23,10 @@ it.each<[Partial<PodSpec>, string | undefined]>([
   [sysctl('net.core.somaxconn'), undefined],
   [sysctl('kernel.sem'), undefined],
   [{ resourceClaims: [{ name: 'gpu' }] }, undefined],
-  [{ volumes: [{ name: 'v', emptyDir: { medium: 'HugePages-2Mi' } }] }, undefined],
-  [{ volumes: [{ name: 'v', emptyDir: { medium: 'Tape' } }] }, 'EmptyDirMediumNotSupported'],
-  [{ volumes: [{ name: 'v', emptyDir: { medium: 'Memory' } }] }, undefined],
+  [mounting({ emptyDir: { medium: 'HugePages-2Mi' } }), undefined],
+  [mounting({ emptyDir: { medium: 'Tape' } }), 'EmptyDirMediumNotSupported'],
+  [{ volumes: [{ name: 'unused', emptyDir: { medium: 'Tape' } }] }, undefined],
+  [mounting({ emptyDir: { medium: 'Memory' } }), undefined],
   [{ securityContext: { supplementalGroupsPolicy: 'Strict' } }, 'SupplementalGroupsPolicyNotSupported'],
   [{ securityContext: { seLinuxOptions: { user: 'user_u' } } }, undefined],
   [localhost, 'AppArmor'],
@@ -66,7 +71,7 @@ it.each([{ type: 'RuntimeDefault' }, { type: 'Localhost', localhostProfile: 'x' 
 );
 
 it.each([{ level: 's0:c0,c1' }, { type: 'container_t' }, { user: 'system_u', role: 'system_r' }])(
-  'warns about %o on a host without SELinux, and refuses it where labels are off',
+  'runs a pod with %o, and warns unless the node applies labels',
   (seLinuxOptions) => {
     const labelled = pod({ securityContext: { seLinuxOptions } });
     const outcomes = (['absent', 'unused', 'applied'] as const).map((seLinux) => {
@@ -74,9 +79,14 @@ it.each([{ level: 's0:c0,c1' }, { type: 'container_t' }, { user: 'system_u', rol
         checkPodSupport(labelled, { ...node, seLinux }, '') ?? podWarnings(labelled, { ...node, seLinux })[0];
       return finding?.reason;
     });
-    expect(outcomes).toEqual(['SELinuxNotApplied', 'SELinuxNotSupported', undefined]);
+    expect(outcomes).toEqual(['SELinuxNotApplied', 'SELinuxNotApplied', undefined]);
   },
 );
+
+it('warns about a projected source that the API server has emptied', () => {
+  const of = pod(mounting({ projected: { sources: [{ secret: { name: 's' } }, {}] } }));
+  expect(podWarnings(of, node).map(({ reason }) => reason)).toEqual(['ProjectedSourceEmpty']);
+});
 
 it('warns about huge page limits without the hugetlb controller, and about windowsOptions', () => {
   const main = container('a', { resources: { limits: { 'hugepages-2Mi': '2Mi' } } });

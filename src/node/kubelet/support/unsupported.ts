@@ -8,6 +8,7 @@ import { handlerSupports } from '../../container-runtime/cri/features.ts';
 import type { AdmissionFailure } from '../allocation/admission.ts';
 import { appArmorProfile } from '../container/pod.ts';
 import { isHugePagesMedium } from '../volumes/huge-pages.ts';
+import { usedVolumes } from '../volumes/references.ts';
 import type { NodeSupport } from './node-support.ts';
 import { forbiddenSysctl } from './sysctls.ts';
 
@@ -26,7 +27,7 @@ function supports({ runtime }: NodeSupport, handler: Handler, feature: keyof Nod
 
 /** Why no container of the pod may start. Ephemeral containers are checked individually. */
 export function checkPodSupport(pod: Pod, node: NodeSupport, handler: Handler): AdmissionFailure | undefined {
-  const { containers, hostUsers, initContainers = [], securityContext, volumes } = pod.spec;
+  const { containers, hostUsers, initContainers = [], securityContext } = pod.spec;
   const sysctl = forbiddenSysctl(pod, node.sysctls, node.version.minor);
   if (sysctl) return { reason: 'SysctlForbidden', message: sysctl };
   if (hostUsers === false && !supports(node, handler, 'userNamespaces'))
@@ -37,8 +38,8 @@ export function checkPodSupport(pod: Pod, node: NodeSupport, handler: Handler): 
       'SupplementalGroupsPolicy=Strict',
       'it needs containerd 2.0, or use Merge',
     );
-  const medium = volumes
-    ?.map((v) => v.emptyDir?.medium)
+  const medium = usedVolumes(pod)
+    .map((v) => v.emptyDir?.medium)
     .find((one) => one && one !== 'Memory' && !isHugePagesMedium(one));
   if (medium)
     return unsupported('EmptyDirMedium', `emptyDir.medium ${quote(medium)}`, 'use Memory, HugePages or the default');
@@ -58,8 +59,6 @@ export function checkContainerSupport(
       reason: 'AppArmor',
       message: `Cannot enforce AppArmor: ${node.whyNoAppArmor}, or remove ${of('the profile')}`,
     };
-  if (needsSeLinux(seLinuxOptions(pod, container), node))
-    return unsupported('SELinux', of('seLinuxOptions'), 'on a host with SELinux, it needs the agent flag --selinux');
   const isRecursive = container.volumeMounts?.some((mount) => mount.recursiveReadOnly === 'Enabled');
   if (isRecursive && !supports(node, handler, 'recursiveReadOnlyMounts'))
     return unsupported(
@@ -80,7 +79,8 @@ export function podWarnings(pod: Pod, node: NodeSupport): AdmissionFailure[] {
     return options.level || isConfining(options);
   });
   if (node.seLinux !== 'applied' && (hasLabel || pod.spec.securityContext?.seLinuxChangePolicy)) {
-    const message = 'seLinuxOptions and seLinuxChangePolicy have no effect: this node applies no SELinux labels';
+    const remedy = node.seLinux === 'unused' ? ' without the agent flag --selinux' : '';
+    const message = `seLinuxOptions and seLinuxChangePolicy have no effect: this node applies no SELinux labels${remedy}`;
     warnings.push({ reason: 'SELinuxNotApplied', message });
   }
   const limits = node.limitsHugePages ? {} : podTotals(pod.spec, 'limits');
@@ -91,6 +91,11 @@ export function podWarnings(pod: Pod, node: NodeSupport): AdmissionFailure[] {
   const contexts = [pod.spec, ...allContainers(pod)].map(({ securityContext }) => securityContext);
   if (contexts.some((context) => Object.values(context?.windowsOptions ?? {}).some(Boolean)))
     warnings.push({ reason: 'WindowsOptionsNotApplied', message: 'windowsOptions have no effect on a Linux node' });
+  for (const { name, projected } of usedVolumes(pod)) {
+    if (!projected?.sources?.some((source) => Object.keys(source).length === 0)) continue;
+    const message = `an empty source of the projected volume ${quote(name)} provides no file; clusterTrustBundle and podCertificate need Kubernetes 1.37`;
+    warnings.push({ reason: 'ProjectedSourceEmpty', message });
+  }
   return warnings;
 }
 
@@ -99,7 +104,3 @@ const seLinuxOptions = (pod: Pod, container: AnyContainer): SELinuxOptions =>
 
 const isConfining = ({ level, role, type, user }: SELinuxOptions): boolean =>
   type !== 'spc_t' && type !== 'unconfined_t' && Boolean(user || role || type || level);
-
-/** As in Kubernetes, a host without SELinux runs the pod. The owner of a host with SELinux would count on the label. */
-const needsSeLinux = (options: SELinuxOptions, node: NodeSupport): boolean =>
-  node.seLinux === 'unused' && isConfining(options);

@@ -1,6 +1,5 @@
 import { stat } from 'node:fs/promises';
 import type { LocalVolumeSource, NFSVolumeSource, PersistentVolume, Pod } from '../../../kube/api/core/v1.gen.ts';
-import { quote } from '../../../kube/schema/messages/quote.ts';
 import { checkHostPath } from './host-path.ts';
 import { nfsFileSystem } from './nfs.ts';
 import { ensureMounted, volumeDir } from './pod-mounts.ts';
@@ -23,14 +22,21 @@ export const isTrivialOption = (option: string): boolean => /^(ro|rw|defaults)$/
 /** A bind mount ignores all others. */
 const BIND_OPTION = /^((no)?(exec|suid|dev|atime|diratime|relatime|strictatime|symfollow))$/;
 
+/** The options that a raw device or a directory does not get. Kubernetes ignores them too. */
+export async function ignoredOptions({ hostPath, local, mountOptions = [], volumeMode }: PersistentVolume['spec']) {
+  const options = mountOptions.flatMap((list) => list.split(',')).filter((option) => !isTrivialOption(option));
+  if (options.length === 0 || volumeMode === 'Block') return options;
+  const isDirectory = local ? !(await stat(local.path)).isBlockDevice() : hostPath !== undefined;
+  return isDirectory ? options.filter((option) => !BIND_OPTION.test(option)) : [];
+}
+
 /** Sets up a PersistentVolume that is not a CSI volume, and returns its path. Undefined for unsupported types. */
 export async function setUpHostVolume(
   request: HostVolumeRequest,
   { hostPath, local, nfs, volumeMode }: PersistentVolume['spec'],
   shownPath?: string,
 ): Promise<string | undefined> {
-  if (volumeMode === 'Block' && (nfs || !request.mountOptions.every(isTrivialOption)))
-    throw new Error(`volumeMode: Block cannot be combined with ${nfs ? 'nfs' : 'mountOptions'}`);
+  if (volumeMode === 'Block' && nfs) throw new Error('volumeMode: Block cannot be combined with nfs');
   if (nfs) return setUpNfs(request, nfs);
   if (local) return volumeMode === 'Block' ? local.path : setUpLocal(request, local);
   if (!hostPath) return undefined;
@@ -65,14 +71,8 @@ async function mountDevice(request: HostVolumeRequest, { path, fsType = '' }: Lo
 
 async function withMountOptions(request: HostVolumeRequest, kind: string, source: string): Promise<string> {
   const { mounter, podsDir, pod, name, mountOptions } = request;
-  const options = mountOptions.flatMap((list) => list.split(',')).filter((option) => !isTrivialOption(option));
+  const options = mountOptions.flatMap((list) => list.split(',')).filter((option) => BIND_OPTION.test(option));
   if (options.length === 0) return source;
-  const unsupported = options.find((option) => !BIND_OPTION.test(option));
-  if (unsupported !== undefined) {
-    throw new Error(
-      `mount option ${quote(unsupported)} does not apply to a directory; remove it from the PersistentVolume and set it on the host's mount`,
-    );
-  }
   const dir = volumeDir(podsDir, pod, kind, name);
   await ensureMounted(mounter, dir, () => mounter.bindDirectory(source, dir, options));
   return dir;

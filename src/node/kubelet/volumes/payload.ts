@@ -182,10 +182,6 @@ export async function projectedPayload(
         add(podCertificate.credentialBundlePath, key + chain, podCertificate.user);
         add(podCertificate.keyPath, key, podCertificate.user);
         add(podCertificate.certificateChainPath, chain, podCertificate.user);
-      } else {
-        throw new Error(
-          'a projected source is empty or unsupported: clusterTrustBundle and podCertificate need Kubernetes 1.37, so raise the version or use a configMap or secret',
-        );
       }
     } catch (error) {
       if (error instanceof VolumeTooLargeError) throw error;

@@ -22,7 +22,7 @@ import { type CsiSource, inlineSource, persistentSource } from './csi/source.ts'
 import type { CsiVolumes } from './csi/volumes.ts';
 import type { ExclusiveVolumes } from './exclusive-volumes.ts';
 import { checkHostPath, type HostPathHooks, type PinUse, type ReachedPath } from './host-path.ts';
-import { type HostVolumeRequest, isTrivialOption, setUpHostVolume, setUpNfs } from './host-volumes.ts';
+import { type HostVolumeRequest, ignoredOptions, isTrivialOption, setUpHostVolume, setUpNfs } from './host-volumes.ts';
 import { hugePagesFileSystem, isHugePagesMedium } from './huge-pages.ts';
 import { withCurrentPath } from './local-path-location.ts';
 import { configMapPayload, downwardPayload, type PayloadSources, projectedPayload, secretPayload } from './payload.ts';
@@ -227,7 +227,7 @@ export class VolumeSetUp {
       readOnly,
       isBlock: volumeMode === 'Block',
       group,
-      unenforcedOptions,
+      unenforcedOptions: [...unenforcedOptions, ...(await ignoredOptions(spec).catch(failed))],
       relabel: local !== undefined || handle !== undefined,
       // The runtime would create a deleted directory, and a restarted container would run on an empty volume.
       async reach() {

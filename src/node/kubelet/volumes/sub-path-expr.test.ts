@@ -12,14 +12,11 @@ it.each([
   expect(() => expandSubPath(expression, env)).toThrow(new ContainerConfigError(message));
 });
 
-it.each(['$(DOT)', '$(DOT)/', '.$(SLASH)$(DOT)'])('refuses %s, which selects the whole volume', (expression) => {
-  expect(() => expandSubPath(expression, env)).toThrow('which is the whole volume');
-});
-
 it.each([
   ['$(DIR)', 'a/'],
   ['$$(EMPTY)', '$(EMPTY)'],
   ['.', '.'],
+  ['.$(SLASH)$(DOT)', './.'],
 ])('expands %s', (expression, path) => {
   expect(expandSubPath(expression, env)).toBe(path);
 });

@@ -1,4 +1,3 @@
-import { isUtf8 } from 'node:buffer';
 import { constants, createReadStream } from 'node:fs';
 import { chmod, type FileHandle, mkdir, open, realpath, writeFile } from 'node:fs/promises';
 import { basename, dirname, join, relative, sep } from 'node:path';
@@ -7,6 +6,7 @@ import { ignoreErrno } from '../../../lib/errors/errno.ts';
 import { isWithin } from '../../../lib/fs/mount-table.ts';
 import { O_PATH } from '../../../lib/fs/pinned-file.ts';
 import { removeTree } from '../../../lib/fs/remove-tree.ts';
+import { decodeText } from '../env/decode-text.ts';
 import type { Mounter } from './util/mounter.ts';
 
 /** Throws to refuse `path`, which is about to be opened without following any symlink. */
@@ -104,8 +104,7 @@ export async function readFileWithin(volume: string, path: string, maxBytes: num
     if (!(await handle.stat()).isFile()) throw new Error('it is not a regular file');
     const content = await buffer(createReadStream(`/proc/self/fd/${handle.fd}`, { end: maxBytes }));
     if (content.length > maxBytes) throw new Error(`it is larger than ${maxBytes} bytes`);
-    if (!isUtf8(content)) throw new Error('it is not UTF-8 text');
-    return content.toString();
+    return decodeText(content);
   } finally {
     await handle.close();
   }

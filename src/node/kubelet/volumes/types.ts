@@ -41,7 +41,7 @@ export interface PodVolumes {
   mountsFor(container: string, env: ReadonlyMap<string, string>): Promise<ContainerVolumes>;
   /** A text file in a volume, for `fileKeyRef`; undefined if there is none. */
   readFile(volume: string, path: string): Promise<string | undefined>;
-  /** Mount options of its volumes that the runtime may drop. */
+  /** Mount options of its volumes that do not apply, or that the runtime may drop. */
   readonly unenforcedOptions?: readonly string[];
   /** Supplemental groups from the volumes. The kubelet adds fsGroup separately. */
   readonly groups?: readonly number[];

@@ -687,9 +687,10 @@ describe('a claim', () => {
     expect(mounter.log).toEqual([`bind ${podsDir} noexec,noatime`]);
   });
 
-  it.each(['local', 'hostPath'])('fails on mount options that a %s directory would ignore', async (kind) => {
+  it.each(['local', 'hostPath'])('reports the mount options that a %s directory does not get', async (kind) => {
     await create({ [kind]: { path: podsDir }, mountOptions: ['noexec', 'discard'] });
-    await expect(mount(claimed)).rejects.toThrow('mount option "discard" does not apply to a directory');
+    expect((await mount(claimed)).unenforcedOptions).toEqual(['noexec', 'discard']);
+    expect(mounter.log).toEqual([`bind ${podsDir} noexec`]);
   });
 
   it.skipIf(unmet(whyNoRoot()))('mounts a block device in Filesystem mode', async () => {
