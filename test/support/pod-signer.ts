@@ -37,7 +37,9 @@ export function issued(
   now: number,
   options: Partial<CertificateOptions> = {},
 ): PodCertificateRequest {
-  const { publicKey } = decodeCertificateRequest(Buffer.from(request.spec.stubPKCS10Request, 'base64'));
+  const { publicKey } = decodeCertificateRequest(Buffer.from(request.spec.stubPKCS10Request, 'base64'), {
+    acceptsMlDsa: true,
+  });
   const given = { publicKey, isCa: false, notBefore: now, notAfter: now + 2 * HOUR, ...options };
   const status = {
     conditions: outcome('Issued', now),

@@ -11,6 +11,7 @@ import {
 } from 'node:crypto';
 import { isIP } from 'node:net';
 import * as der from './der.ts';
+import { mlDsaAlgorithm } from './ml-dsa.ts';
 import { type ExtendedKeyUsage, encodeKeyUsages, extendedKeyUsageOids, type KeyUsage } from './x509-usages.ts';
 
 /** A subject as Kubernetes reads it: the user and its groups. */
@@ -192,6 +193,8 @@ function keyIdOf(spki: Buffer): Buffer {
 }
 
 export function signatureAlgorithm(key: KeyObject): Buffer {
+  const mlDsa = mlDsaAlgorithm(key);
+  if (mlDsa) return mlDsa;
   switch (key.asymmetricKeyType) {
     case 'ec':
       return der.sequence(der.oid('1.2.840.10045.4.3.2'));
@@ -205,7 +208,7 @@ export function signatureAlgorithm(key: KeyObject): Buffer {
 }
 
 export function signed(content: Buffer, key: KeyObject): Buffer {
-  const signature = sign(key.asymmetricKeyType === 'ed25519' ? null : 'sha256', content, key);
+  const signature = sign(key.asymmetricKeyType === 'ed25519' || mlDsaAlgorithm(key) ? null : 'sha256', content, key);
   return der.sequence(content, signatureAlgorithm(key), der.bitString(signature));
 }
 
@@ -318,7 +321,7 @@ export function parseCertificateRequest(text: string): CertificateRequest {
 export class SignatureError extends Error {}
 
 /** `parseCertificateRequest` for DER. */
-export function decodeCertificateRequest(bytes: Buffer): CertificateRequest {
+export function decodeCertificateRequest(bytes: Buffer, { acceptsMlDsa = false } = {}): CertificateRequest {
   const [info, algorithm, signature] = der.children(der.decode(bytes));
   if (!info || !algorithm || !signature) throw new Error('x509: malformed certificate request');
   const [, subject, spki, attributes] = der.children(info);
@@ -326,7 +329,8 @@ export function decodeCertificateRequest(bytes: Buffer): CertificateRequest {
   const publicKey = createPublicKey({ key: spki.bytes, format: 'der', type: 'spki' });
   const kind = publicKey.asymmetricKeyType;
   const pss = kind === 'rsa' ? pssDigestOf(algorithm) : undefined;
-  const digest = pss ?? digestOf(algorithm, kind === 'ed25519');
+  const isMlDsa = acceptsMlDsa && mlDsaAlgorithm(publicKey)?.equals(algorithm.bytes) === true;
+  const digest = pss ?? digestOf(algorithm, kind === 'ed25519' || isMlDsa);
   const padding = pss && { padding: constants.RSA_PKCS1_PSS_PADDING, saltLength: constants.RSA_PSS_SALTLEN_DIGEST };
   if (!verify(digest, info.bytes, { key: publicKey, ...padding }, signature.body.subarray(1))) {
     throw new SignatureError(mismatches[kind ?? ''] ?? 'x509: cannot verify signature');

@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { isOnByDefault } from '../../kube/api/feature-gates.ts';
 import { run } from '../../lib/process/run.ts';
 import { flushImages } from '../container-runtime/images/flush.ts';
 import { KeyedBackoff } from '../container-runtime/util/backoff.ts';
@@ -76,9 +77,13 @@ export async function createWorkerContext(core: KubeletCore, managers: NodeManag
       await volumes.unmount(uid);
       await imageVolumes.release(uid, mounted);
     },
+    volumeResizes: (pod) =>
+      isOnByDefault('InPlacePodVerticalScalingMemoryBackedVolumes', core.version.minor)
+        ? volumes.memoryResizes(pod)
+        : [],
     resize(pod, plan) {
       const onActuated = allocation.setActuated.bind(allocation);
-      return resizePod({ cri, cgroups, cpus: managers.cpus, memory: nodeMemory(core), onActuated }, pod, plan);
+      return resizePod({ cri, cgroups, volumes, cpus: managers.cpus, memory: nodeMemory(core), onActuated }, pod, plan);
     },
     onGone(uid) {
       images.forget(uid);
@@ -148,7 +153,7 @@ async function createExecutor(
     networkPolicy: options.networkPolicy,
     podNetworkRefusal: options.podNetworkRefusal,
     setUpDockerDns: (pod, sandboxId, podIPs) => setUpDockerDns(dockerDns, pod, sandboxId, podIPs),
-    settings: options,
+    settings: { ...options, defaultSysctls: options.config.defaultPodSysctls },
     resolveEnv: options.resolveEnv,
     deviceEdits: (pod, container, signal) => devices.containerEdits(pod, container, signal),
     prepareSandbox: core.runtime.prepareSandbox,

@@ -1,11 +1,11 @@
-import { signalNumber } from '../../kube/api/contracts/container-options.ts';
 import type { Clock } from '../../lib/async/clock.ts';
 import type { Logger } from '../../lib/log.ts';
 import { type CriClient, ignoreNotFound } from '../container-runtime/cri/client.ts';
-import type { RuntimeContainer, RuntimePod } from './container/state.ts';
+import type { RuntimePod } from './container/state.ts';
 import { RuntimeCache, type RuntimeCacheOptions } from './runtime/cache.ts';
 import { removeCheckSandboxes } from './runtime/check-sandbox.ts';
 import { keepLayers } from './runtime/kept-layers.ts';
+import { stopWithRecordedSignal } from './runtime/stop-signal.ts';
 
 export type DrainClient = RuntimeCacheOptions['cri'] &
   Pick<CriClient, 'endpoint' | 'signalContainer' | 'stopContainer' | 'stopPodSandbox' | 'removePodSandbox'>;
@@ -56,25 +56,9 @@ export async function removePod(
   podsDir?: string,
 ): Promise<void> {
   const running = pod.containers.filter(({ state }) => state === 'running');
-  await Promise.all(running.map((container) => stopContainer(cri, container, graceSeconds)));
+  await Promise.all(running.map((container) => stopWithRecordedSignal(cri, container, graceSeconds)));
   for (const { id } of pod.sandboxes) await cri.stopPodSandbox(id).catch(ignoreNotFound);
   // After a failure the stopped containers stay in the runtime, with their layers, as after a power cut.
   if (podsDir) await keepLayers(cri, podsDir, pod);
   for (const { id } of pod.sandboxes) await cri.removePodSandbox(id).catch(ignoreNotFound);
-}
-
-async function stopContainer(
-  cri: DrainClient,
-  { id, stopSignal = '' }: RuntimeContainer,
-  seconds: number,
-): Promise<void> {
-  const signal = seconds > 0 ? signalNumber(stopSignal) : undefined;
-  // If the signal cannot be sent, the container gets the image's.
-  const isSignalled =
-    signal !== undefined &&
-    (await cri.signalContainer(id, signal, seconds).then(
-      () => true,
-      () => false,
-    ));
-  await cri.stopContainer(id, isSignalled ? 0 : seconds).catch(ignoreNotFound);
 }

@@ -19,6 +19,10 @@ const features: readonly { readonly name: string; needs(pod: Pod, old: Pod): boo
           !deepEqual(container.resources ?? {}, spec.initContainers?.[i]?.resources ?? {}),
       ),
   },
+  {
+    name: 'InPlacePodVerticalScalingMemoryBackedVolumes',
+    needs: ({ spec }, { spec: old }) => !deepEqual(spec.volumes, old.volumes),
+  },
 ];
 
 /** Rejects pod updates that need a feature that the node has not declared (KEP-5328). */

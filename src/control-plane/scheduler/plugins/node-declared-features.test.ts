@@ -1,6 +1,13 @@
 import { expect, test } from 'vitest';
 import { testScheduler } from '../../../../test/support/test-scheduler.ts';
 import { nodes } from '../../../kube/api/core/v1.gen.ts';
+import { neededFeatures } from './node-declared-features.ts';
+
+test('a pod with an ML-DSA key needs a node that declares it', () => {
+  const podCertificate = { signerName: 'example.com/a', keyType: 'MLDSA44', keyPath: 'key' };
+  const spec = { containers: [], volumes: [{ name: 'v', projected: { sources: [{ podCertificate }] } }] };
+  expect(neededFeatures({ spec })).toEqual(['PodCertificateMLDSA']);
+});
 
 test('a pod stays pending until a node declares the feature it needs, while other pods are scheduled', async () => {
   await using cluster = await testScheduler({}, { a: 1 });

@@ -1,4 +1,4 @@
-import type { Container, Pod } from '../../../kube/api/core/v1.gen.ts';
+import type { Container, Pod, Volume } from '../../../kube/api/core/v1.gen.ts';
 import type { Status } from '../framework/status.ts';
 import type { AnyPlugin } from '../framework/types.ts';
 
@@ -9,12 +9,18 @@ const refusal: Status = {
   reasons: ["node(s) didn't match Pod's required features"],
 };
 
-/** The only feature enabled in v1.36 that a new pod can need. */
-const RESTART_ALL = 'RestartAllContainersOnContainerExits';
-
 const restartsAll = ({ restartPolicyRules }: Container) =>
   restartPolicyRules?.some(({ action }) => action === 'RestartAllContainers');
-const needsRestartAll = ({ spec }: Pod) => spec.containers.some(restartsAll) || spec.initContainers?.some(restartsAll);
+const hasMlDsaKey = ({ projected }: Volume) =>
+  projected?.sources?.some(({ podCertificate }) => podCertificate?.keyType.startsWith('MLDSA'));
+
+/** Of the features that are on by default. */
+export function neededFeatures({ spec }: Pick<Pod, 'spec'>): string[] {
+  const needed = spec.volumes?.some(hasMlDsaKey) ? ['PodCertificateMLDSA'] : [];
+  if (spec.containers.some(restartsAll) || spec.initContainers?.some(restartsAll))
+    needed.push('RestartAllContainersOnContainerExits');
+  return needed;
+}
 
 /**
  * Keeps pods off nodes whose kubelet lacks a feature that they use.
@@ -24,7 +30,7 @@ export const nodeDeclaredFeatures = {
   name,
   perNode: true,
   events: ['Node/Add', 'Node/UpdateDeclaredFeature'],
-  preFilter: (_state, { pod }) => (needsRestartAll(pod) ? undefined : 'Skip'),
+  preFilter: (_state, { pod }) => (neededFeatures(pod).length > 0 ? undefined : 'Skip'),
   filter: (_state, { pod }, { node }) =>
-    needsRestartAll(pod) && !node?.status.declaredFeatures?.includes(RESTART_ALL) ? refusal : undefined,
+    neededFeatures(pod).every((feature) => node?.status.declaredFeatures?.includes(feature)) ? undefined : refusal,
 } satisfies AnyPlugin;

@@ -86,7 +86,7 @@ const REAL_TIME = { MIN: 34, MAX: 64 };
 
 /** The number of a signal such as "SIGINT", "int", "2" or "SIGRTMIN+3" on this machine; undefined if there is none. */
 export function signalNumber(text: string): number | undefined {
-  const name = text.toUpperCase().replace(/^SIG/, '');
+  const name = text.toUpperCase().replace(/^SIG/, '').replace(/^CLD$/, 'CHLD');
   const [, end, offset = 0] = /^RT(MIN(?!-)|MAX(?!\+))([+-]\d\d?)?$/.exec(name) ?? [];
   if (end) {
     const number = (end === 'MIN' ? REAL_TIME.MIN : REAL_TIME.MAX) + Number(offset);

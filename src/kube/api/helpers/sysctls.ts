@@ -21,6 +21,7 @@ export const safeSysctls = (minor: number): string[] =>
 
 export const netSysctl = (name: string): boolean => name.startsWith('net.');
 export const ipcSysctl = (name: string): boolean => /^(kernel\.(sem$|shm|msg)|fs\.mqueue\.)/.test(name);
+export const userSysctl = (name: string): boolean => name.startsWith('user.');
 
 /** sysctl.d(5): if the first separator is a slash, dots and slashes swap roles. */
 export const dottedSysctl = (name: string): string =>

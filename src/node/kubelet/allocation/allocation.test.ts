@@ -139,7 +139,7 @@ describe('planResize', () => {
 
   it('does nothing for equal quantities in another notation', () => {
     const same = plan(to('a', { cpu: '0.1', memory: '65536Ki' }, { cpu: '0.2', memory: '128Mi' }));
-    expect(same).toEqual({ restart: new Set(), memory: [], cpu: [], pod: false });
+    expect(same).toEqual({ restart: new Set(), memory: [], cpu: [], pod: false, volumes: [] });
   });
 
   it('applies decreases before increases', () => {

@@ -1,4 +1,5 @@
-import type { Container, Pod, ResourceRequirements } from '../../../kube/api/core/v1.gen.ts';
+import type { Container, Pod, ResourceRequirements, Volume } from '../../../kube/api/core/v1.gen.ts';
+import { compareQuantities } from '../../../kube/schema/scalars/quantity.ts';
 import { sameRequirements } from './amounts.ts';
 
 /** A pod's allocated resources. Its spec may have changed since. */
@@ -6,11 +7,20 @@ export interface Allocation {
   readonly containers: ReadonlyMap<string, ResourceRequirements>;
   /** Pod-level resources, if any. */
   readonly pod: ResourceRequirements | undefined;
+  /** The sizeLimit of each memory volume, or "0". Absent without such volumes, and in older checkpoints. */
+  readonly sizeLimits?: Readonly<Record<string, string>> | undefined;
 }
 
 export function allocationOf({ spec }: Pod): Allocation {
   const containers = [...(spec.initContainers ?? []), ...spec.containers];
-  return { containers: new Map(containers.map((c) => [c.name, c.resources ?? {}])), pod: spec.resources };
+  const limits = (spec.volumes ?? []).flatMap(({ name, emptyDir }) =>
+    emptyDir?.medium === 'Memory' ? [[name, emptyDir.sizeLimit ?? '0'] as const] : [],
+  );
+  return {
+    containers: new Map(containers.map((c) => [c.name, c.resources ?? {}])),
+    pod: spec.resources,
+    ...(limits.length > 0 && { sizeLimits: Object.fromEntries(limits) }),
+  };
 }
 
 /** The pod with its allocated resources; the same object if they equal its spec. */
@@ -23,6 +33,14 @@ export function withAllocation(pod: Pod, allocation: Allocation): Pod {
     changed = true;
     return { ...container, resources };
   };
+  const sized = (volume: Volume): Volume => {
+    const { name, emptyDir } = volume;
+    const sizeLimit = emptyDir?.medium === 'Memory' ? allocation.sizeLimits?.[name] : undefined;
+    if (sizeLimit === undefined || compareQuantities(sizeLimit, emptyDir?.sizeLimit ?? '0') === 0) return volume;
+    changed = true;
+    return { ...volume, emptyDir: { ...emptyDir, sizeLimit } };
+  };
+  const volumes = allocation.sizeLimits && spec.volumes?.map(sized);
   const containers = spec.containers.map(granted);
   const initContainers = spec.initContainers?.map(granted);
   const { resources: _, ...rest } = spec;
@@ -30,7 +48,13 @@ export function withAllocation(pod: Pod, allocation: Allocation): Pod {
   if (!changed && whole === spec.resources) return pod;
   return {
     ...pod,
-    spec: { ...rest, containers, ...(initContainers && { initContainers }), ...(whole && { resources: whole }) },
+    spec: {
+      ...rest,
+      containers,
+      ...(initContainers && { initContainers }),
+      ...(volumes && { volumes }),
+      ...(whole && { resources: whole }),
+    },
   };
 }
 

@@ -25,10 +25,10 @@ const requirements = v.object({ limits: quantities, requests: quantities });
 const amount = v.nullish(v.pipe(v.number(), v.integer(), v.minValue(0)), 0);
 const amounts = v.object({ cpuRequest: amount, cpuLimit: amount, memoryRequest: amount, memoryLimit: amount });
 const ofPod = <T>(item: Schema<T>) =>
-  converted(v.object({ containers: mapOf(item), pod: v.optional(item) }), ({ containers, pod }) => ({
-    containers,
-    pod,
-  }));
+  converted(
+    v.object({ containers: mapOf(item), pod: v.optional(item), sizeLimits: quantities }),
+    ({ containers, pod, sizeLimits }) => ({ containers, pod, ...(sizeLimits && { sizeLimits }) }),
+  );
 
 /** Every pod start writes it, and no container outlives a power failure, so it is not synced. */
 const checkpointFile = stateFile<Checkpoint>({
@@ -88,7 +88,7 @@ export class Checkpoints {
 
 function encode({ allocated, actuated }: Checkpoint): object {
   return {
-    allocated: { containers: Object.fromEntries(allocated.containers), pod: allocated.pod },
+    allocated: { ...allocated, containers: Object.fromEntries(allocated.containers) },
     actuated: { containers: Object.fromEntries(actuated.containers), pod: actuated.pod },
   };
 }

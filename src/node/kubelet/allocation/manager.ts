@@ -159,10 +159,10 @@ export class AllocationManager {
   }
 
   /** Compares allocated with actuated resources, and reports a completed resize. `pod` has its allocated resources. */
-  observe(pod: Pod, runtime: RuntimePod | undefined): void {
+  observe(pod: Pod, runtime: RuntimePod | undefined, resizesVolumes = false): void {
     const uid = podUid(pod);
     if (!this.#pods.has(uid)) return;
-    if (this.#isInProgress(pod, runtime)) {
+    if (resizesVolumes || this.#isInProgress(pod, runtime)) {
       this.#conditions.setInProgress(pod);
       return;
     }

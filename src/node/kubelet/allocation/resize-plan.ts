@@ -1,5 +1,6 @@
 import type { Container, Pod } from '../../../kube/api/core/v1.gen.ts';
 import { findContainer, type RuntimePod } from '../container/state.ts';
+import type { VolumeResize } from '../volumes/types.ts';
 import { type Amounts, amountsOf, noAmounts, sameAmounts } from './amounts.ts';
 
 export interface ContainerUpdate {
@@ -18,6 +19,7 @@ export interface ResizePlan {
   readonly cpu: readonly ContainerUpdate[];
   /** Whether the pod's cgroup must be checked even without container updates. */
   readonly pod: boolean;
+  readonly volumes: readonly VolumeResize[];
 }
 
 /** Undefined means unknown, as after an agent upgrade. */
@@ -27,7 +29,12 @@ export interface ActuatedAmounts {
 }
 
 /** `pod` has its allocated resources. */
-export function planResize(pod: Pod, runtime: RuntimePod | undefined, actuated: ActuatedAmounts): ResizePlan {
+export function planResize(
+  pod: Pod,
+  runtime: RuntimePod | undefined,
+  actuated: ActuatedAmounts,
+  volumes: readonly VolumeResize[] = [],
+): ResizePlan {
   const restart = new Set<string>();
   const memory: ContainerUpdate[] = [];
   const cpu: ContainerUpdate[] = [];
@@ -47,11 +54,15 @@ export function planResize(pod: Pod, runtime: RuntimePod | undefined, actuated: 
   }
   const whole = pod.spec.resources ? amountsOf(pod.spec.resources) : undefined;
   const wholeChanged = whole !== undefined && !sameAmounts(actuated.pod ?? noAmounts, whole);
-  return { restart, memory, cpu, pod: restart.size > 0 || wholeChanged };
+  return { restart, memory, cpu, pod: restart.size > 0 || wholeChanged, volumes };
 }
 
 export const isEmptyPlan = (plan: ResizePlan): boolean =>
-  plan.restart.size === 0 && plan.memory.length === 0 && plan.cpu.length === 0 && !plan.pod;
+  plan.restart.size === 0 &&
+  plan.memory.length === 0 &&
+  plan.cpu.length === 0 &&
+  !plan.pod &&
+  plan.volumes.length === 0;
 
 function restarts({ resizePolicy = [] }: Container, current: Amounts, desired: Amounts): boolean {
   const byPolicy = (resource: string): boolean =>

@@ -27,6 +27,7 @@ import {
   text,
   type Values,
 } from './setting.ts';
+import { defaultSysctlsProblem } from './sysctl-names.ts';
 
 export const evictionSignals = [
   'memory.available',
@@ -159,6 +160,7 @@ export const settings = {
   clusterDomain: text('', (domain) => dns1123SubdomainProblems(domain.replace(/\.$/, ''))[0]),
   resolvConf: text(),
   allowedUnsafeSysctls: strings(),
+  defaultPodSysctls: { ...stringMap([], () => undefined), check: defaultSysctlsProblem },
   seccompDefault: bool(false),
   singleProcessOOMKill: bool(false),
   memorySwap: nested('MemorySwap', { swapBehavior: 'NoSwap' }, 'swapBehavior', (value) =>

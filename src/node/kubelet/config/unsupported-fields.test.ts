@@ -12,7 +12,8 @@ test('the fields that would break a guarantee are refused, and all others give a
     ...['topologyManagerPolicy', 'topologyManagerPolicyOptions', 'memoryManagerPolicy', 'reservedMemory'],
     ...['qosReserved', 'cgroupsPerQOS', 'cpuCFSQuotaPeriod', 'enableServer', 'readOnlyPort'],
     ...['authentication.anonymous.enabled', 'authentication.webhook.enabled', 'authorization.mode'],
-    ...['tlsCertFile', 'tlsPrivateKeyFile', 'tlsCurvePreferences'],
+    ...['tlsCertFile', 'tlsPrivateKeyFile', 'clientCertificateKeyAlgorithm', 'serverCertificateKeyAlgorithm'],
+    'tlsCurvePreferences',
     ...['imageServiceEndpoint', 'enableControllerAttachDetach', 'runOnce', 'podCIDR'],
   ]);
 });

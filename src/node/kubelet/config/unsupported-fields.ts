@@ -15,12 +15,13 @@ const refused = (reason: string, ...neutral: unknown[]): Unsupported => ({ reaso
 const NO_NUMA = 'Skiff does not align resources to NUMA nodes';
 const ALWAYS_AUTHORIZED = 'the kubelet API always authenticates and authorizes through the API server';
 const OWN_CERTIFICATES = 'the node requests its certificates from the cluster and rotates them';
+const FIXED_KEYS = "the node's own keys are always ECDSA-P256";
 const FIXED_CACHE = 'tokens are cached for 2m, allowed requests for 5m and denied ones for 30s';
 const NO_RATE_LIMIT = 'Skiff has no such rate limit';
 const NO_IPTABLES = 'Skiff uses nftables';
 const NO_PROFILING = 'Skiff serves no /debug endpoints';
 const LOG_FLAG = 'the agent logs JSON lines at its --log-level';
-const NO_MEMORY_QOS = 'Skiff does not implement MemoryQoS';
+const NO_MEMORY_QOS = 'Skiff sets neither memory.high nor memory.min';
 const NO_MOVING = 'Skiff moves no processes between cgroups';
 
 /** The remaining fields of KubeletConfiguration v1beta1, by path. */
@@ -40,6 +41,8 @@ export const unsupportedFields: Readonly<Record<string, Unsupported>> = {
   'authorization.mode': refused(ALWAYS_AUTHORIZED, 'Webhook'),
   tlsCertFile: refused(OWN_CERTIFICATES),
   tlsPrivateKeyFile: refused(OWN_CERTIFICATES),
+  clientCertificateKeyAlgorithm: refused(FIXED_KEYS, 'ECDSA-P256'),
+  serverCertificateKeyAlgorithm: refused(FIXED_KEYS, 'ECDSA-P256'),
   tlsCurvePreferences: refused("Skiff uses OpenSSL's default groups"),
   imageServiceEndpoint: refused('images are served by containerRuntimeEndpoint'),
   enableControllerAttachDetach: refused('volumes are always attached by the controller', true),
@@ -71,7 +74,7 @@ export const unsupportedFields: Readonly<Record<string, Unsupported>> = {
   maxOpenFiles: ignored("the agent uses its process's hard limit"),
   containerLogMaxWorkers: ignored('logs are rotated one at a time', 1),
   kernelMemcgNotification: ignored('memory is checked every 10s', false),
-  memoryThrottlingFactor: ignored(NO_MEMORY_QOS, 0.9),
+  memoryThrottlingFactor: ignored(NO_MEMORY_QOS),
   memoryReservationPolicy: ignored(NO_MEMORY_QOS, 'None'),
   hairpinMode: ignored('pods can always reach themselves through a Service', 'promiscuous-bridge', 'hairpin-veth'),
   makeIPTablesUtilChains: ignored(NO_IPTABLES, false),

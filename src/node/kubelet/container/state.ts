@@ -60,7 +60,7 @@ export interface RuntimeContainer {
   /** See `recordedPod`. */
   readonly preStop?: LifecycleHandler;
   readonly sidecarPosition?: number;
-  /** See `stopSignalAnnotation` and `logLimitAnnotation`. */
+  /** See `stopSignalOf` and `logLimitAnnotation`. */
   readonly stopSignal?: string | undefined;
   readonly logLimit?: string | undefined;
   /** The user and groups of its first process, if the runtime reports them. */

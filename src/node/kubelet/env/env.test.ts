@@ -76,6 +76,7 @@ const run = async (container: Partial<Container>, spec: Partial<PodSpec> = {}) =
 
 describe('a Secret with binary data', () => {
   beforeEach(async () => {
+    warnings.length = 0;
     const data = { latin: Buffer.from([0x6b, 0xe9]).toString('base64'), nul: base64('a\0b'), text: base64('\ufeffé') };
     await fixture.client.resource(secrets).create('shop', { metadata: { name: 'binary' }, data });
   });

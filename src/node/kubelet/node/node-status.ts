@@ -5,6 +5,7 @@ import type { Draft } from '../../../kube/api/machinery/resource.ts';
 import { formatTime } from '../../../kube/schema/scalars/time.ts';
 import { baselineMinor, type Minor } from '../../../lib/kubernetes-version.ts';
 import { skiffBuild } from '../../../lib/version.ts';
+import { hasMlDsa } from '../../../lib/x509/ml-dsa.ts';
 import type { RuntimeFeatures } from '../../container-runtime/cri/features.ts';
 import type { Image, RuntimeCondition } from '../../container-runtime/cri/types.ts';
 import { isInUserNamespace } from '../../container-runtime/util/sys-resource.ts';
@@ -98,10 +99,12 @@ export interface NodeObservation {
 }
 
 /** Node declared features (KEP-5328). The API requires them sorted. */
-const declaredFeatures = [
+const declaredFeatures = (minor: Minor) => [
   'ExtendWebSocketsToKubelet',
   'InPlacePodLevelResourcesVerticalScaling',
   'InPlacePodVerticalScalingInitContainers',
+  ...(minor >= 38 ? ['InPlacePodVerticalScalingMemoryBackedVolumes'] : []),
+  ...(minor >= 38 && hasMlDsa() ? ['PodCertificateMLDSA'] : []),
   'RestartAllContainersOnContainerExits',
 ];
 
@@ -138,7 +141,7 @@ export function nodeStatus(input: NodeInput, seen: NodeObservation, old: NodeSta
     },
     runtimeHandlers: input.runtime.handlers,
     features: { supplementalGroupsPolicy: input.runtime.supplementalGroupsPolicy },
-    ...(minor >= DECLARES_FEATURES_SINCE && { declaredFeatures }),
+    ...(minor >= DECLARES_FEATURES_SINCE && { declaredFeatures: declaredFeatures(minor) }),
     images: [...seen.images]
       .sort((a, b) => Number(b.size) - Number(a.size) || a.id.localeCompare(b.id))
       .slice(0, config.nodeStatusMaxImages < 0 ? undefined : config.nodeStatusMaxImages)

@@ -4,6 +4,7 @@ import { type AnyContainer, allContainers, isSidecar } from '../../../kube/api/h
 import { qosClass } from '../../../kube/api/helpers/pod-qos.ts';
 import { formatTime } from '../../../kube/schema/scalars/time.ts';
 import { hasName } from '../../../lib/collections/lookup.ts';
+import { baselineMinor, type Minor } from '../../../lib/kubernetes-version.ts';
 import type { PodLimits } from '../cgroups/pod-cgroups.ts';
 import { isHeld } from '../container/control.ts';
 import { hasFinished, statusNamed } from '../container/history.ts';
@@ -35,6 +36,8 @@ export interface StatusInput {
   readonly limits?: PodLimits;
   /** The pod's resize conditions. */
   readonly resize?: readonly PodCondition[];
+  /** The cluster's version. Default: the baseline. */
+  readonly minor?: Minor;
   readonly now: number;
 }
 
@@ -159,6 +162,7 @@ function containerStatus(input: IndexedInput, spec: AnyContainer, old: Container
     ready,
     started,
     ...(newest.user && { user: newest.user }),
+    ...(spec.lifecycle?.stopSignal && { stopSignal: spec.lifecycle.stopSignal }),
     ...containerResourcesStatus(spec, newest, old),
   };
 }
@@ -294,6 +298,12 @@ function podPhase(
   return isOver ? result : 'Running';
 }
 
+function whyNoSandbox(runtime: RuntimePod | undefined): string {
+  const [newest] = runtime?.sandboxes ?? [];
+  if (!newest) return 'no pod sandbox exists';
+  return newest.ready ? 'pod sandbox has no IP address' : 'pod sandbox is not ready';
+}
+
 function podConditions(input: IndexedInput, status: PodStatus): PodCondition[] {
   const { pod, runtime, now } = input;
   const old = pod.status?.conditions ?? [];
@@ -358,7 +368,9 @@ function podConditions(input: IndexedInput, status: PodStatus): PodCondition[] {
   };
   return [
     ...(status.phase === 'Failed' || done ? [] : (input.resize ?? [])),
-    condition('PodReadyToStartContainers', sandbox),
+    sandbox || (input.minor ?? baselineMinor) < 37
+      ? condition('PodReadyToStartContainers', sandbox)
+      : condition('PodReadyToStartContainers', false, 'PodSandboxNotReady', whyNoSandbox(runtime)),
     initialized(),
     ready(),
     containersReady('ContainersReady'),

@@ -15,7 +15,7 @@ import type { Executor } from '../runtime/executor.ts';
 import type { NetworkPolicyHooks } from '../runtime/network-policy-hooks.ts';
 import type { Terminator } from '../runtime/terminator.ts';
 import type { StartGateOptions } from '../support/start-gate.ts';
-import type { MountImage, VolumeManager } from '../volumes/types.ts';
+import type { MountImage, VolumeManager, VolumeResize } from '../volumes/types.ts';
 import type { StatusManager } from './status-manager.ts';
 
 /** What all pods' workers share. */
@@ -35,6 +35,8 @@ export interface WorkerContext extends StartGateOptions {
   readonly allocation: AllocationManager;
   /** Resolves with the rejection, if any. A pod that already `runs` is always admitted. */
   readonly admit: (pod: Pod, runs: boolean) => Promise<AdmissionFailure | undefined>;
+  /** Empty where the cluster's version keeps a memory volume at its first size. */
+  readonly volumeResizes: (pod: Pod) => readonly VolumeResize[];
   /** Resizes running containers in place. Rejects with a user-facing error. */
   readonly resize: (pod: Pod, plan: ResizePlan) => Promise<void>;
   /** Crash loop backoff. */

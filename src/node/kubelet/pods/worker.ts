@@ -245,7 +245,7 @@ export class PodWorker {
     const pod = allocation.allocated(statuses.current(this.#pod));
     if (this.#stage === 'running') {
       if (runtime) this.#limits = await cgroups.current(pod);
-      allocation.observe(pod, runtime);
+      allocation.observe(pod, runtime, this.#context.volumeResizes(pod).length > 0);
     }
     if (this.#stage === 'running' && this.#mustEnd(pod)) this.#end();
     if (this.#stage === 'running') return this.#keepRunning(pod, runtime);
@@ -291,10 +291,11 @@ export class PodWorker {
     if (runtime) await terminator.releaseDeadSandboxes(runtime);
     const restart = planRestartAll(pod, runtime);
     if (restart) return this.#restartAll(pod, restart);
-    const plan = planResize(pod, runtime, {
-      container: (name) => allocation.actuated(this.#uid, name),
+    const actuated = {
+      container: (name: string) => allocation.actuated(this.#uid, name),
       pod: allocation.actuatedPod(this.#uid),
-    });
+    };
+    const plan = planResize(pod, runtime, actuated, this.#context.volumeResizes(pod));
     const needed = computePodActions(pod, runtime, probes, plan.restart);
     if (needed.killPod && !needed.createSandbox && isStopped(runtime)) {
       if (isHeld(pod, runtime)) return this.#untilDeadline(pod);
@@ -440,6 +441,7 @@ export class PodWorker {
       networkPolicy?.setSandbox(pod, sandbox?.ips.length ? sandbox : undefined);
     const { waiting } = this.#starter;
     const status = podStatus({
+      minor: this.#context.support.version.minor,
       // A sync reports several times, and each report continues the one before, with its start and transition times.
       pod: { ...pod, status: statuses.current(this.#pod).status },
       runtime,

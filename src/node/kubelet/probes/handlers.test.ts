@@ -160,6 +160,36 @@ it('an HTTPS probe speaks HTTP/1.1 or HTTP/2, and reports a server without TLS',
   expect((await ask(port)).message).toContain('http: server gave HTTP response to HTTPS client');
 });
 
+it('an HTTP probe speaks HTTP/2 without TLS only if it says so, also after a redirect', async () => {
+  const two = createHttp2Server(({ url, scheme }, response) =>
+    url === '/' ? response.writeHead(302, { location: '/next' }).end() : response.end(`${scheme} ${url}`),
+  );
+  onTestFinished(() => void two.close());
+  const ask = (to: number, protocol: 'HTTP1' | 'HTTP2') =>
+    probeHttp({ port: to, path: '/', protocol }, '127.0.0.1', c, patient());
+  const h2c = await listenOnLoopback(two);
+  expect(await ask(h2c, 'HTTP2')).toEqual({ result: 'success', message: 'http /next' });
+  expect([(await ask(h2c, 'HTTP1')).result, (await ask(port, 'HTTP2')).result]).toEqual(['failure', 'failure']);
+});
+
+it('a gRPC probe with TLS accepts any certificate, and names no server', async () => {
+  const dir = mkdtempSync(join(tmpdir(), 'skiff-probes-'));
+  onTestFinished(() => rmSync(dir, { recursive: true }));
+  const health = createSecureServer(ensureCertificates(dir, { hostnames: [], ips: [] }).serving, (_, response) => {
+    response.setHeader('content-type', 'application/grpc');
+    response.addTrailers({ 'grpc-status': '0' });
+    response.end(Buffer.from([0, 0, 0, 0, 2, 8, 1]));
+  });
+  const names: unknown[] = [];
+  health.on('secureConnection', ({ servername }) => names.push(servername));
+  onTestFinished(() => void health.close());
+  const action = { port: await listenOnLoopback(health), service: '' };
+  expect((await probeGrpc({ ...action, mode: 'TLS' }, '127.0.0.1', patient(), 10)).result).toBe('success');
+  expect(names).toEqual([false]);
+  for (const mismatch of [action, { port, service: '', mode: 'TLS' } as const])
+    expect((await probeGrpc(mismatch, '127.0.0.1', AbortSignal.timeout(300), 1)).result).toBe('failure');
+});
+
 it('a gRPC probe connects again within its timeout', async () => {
   const serving = Buffer.from([0, 0, 0, 0, 2, 8, 1]);
   const health = createHttp2Server((_, response) => {

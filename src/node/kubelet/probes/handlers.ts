@@ -9,6 +9,7 @@ import { messageOf } from '../../../lib/errors/message-of.ts';
 import { baselineMinor, minorVersion } from '../../../lib/kubernetes-version.ts';
 import { joinHostPort } from '../../../lib/net/ip.ts';
 import { loadProto } from '../../../lib/proto.ts';
+import { ProbeTls } from './grpc-tls.ts';
 import { endpointOf, exchange, type RequestHeaders } from './http-exchange.ts';
 import type { HttpAnswer } from './http-response.ts';
 import { resolvePort } from './port.ts';
@@ -70,7 +71,7 @@ export function httpGet(
   if (!host) return Promise.resolve(NO_ADDRESS);
   const scheme = (action.scheme ?? 'HTTP').toLowerCase();
   const url = `${scheme}://${joinHostPort(host, port)}${requestTarget(action.path ?? '')}`;
-  return fetchOnce(url, requestHeaders(action, userAgent), signal, 10);
+  return fetchOnce(url, requestHeaders(action, userAgent), signal, action.protocol === 'HTTP2', 10);
 }
 
 /** As Go's HTTP client sends them, in its case. */
@@ -93,6 +94,7 @@ async function fetchOnce(
   url: string,
   headers: RequestHeaders,
   signal: AbortSignal,
+  isH2c: boolean,
   redirects: number,
 ): Promise<HttpAnswer | ProbeOutcome> {
   const failed = (why: string): ProbeOutcome => ({ result: 'failure', message: `Get "${url}": ${why}` });
@@ -102,7 +104,7 @@ async function fetchOnce(
     return failed(`unsupported protocol scheme "${target.protocol.slice(0, -1)}"`);
   let answer: HttpAnswer;
   try {
-    answer = await exchange(target, headers, signal);
+    answer = await exchange(target, headers, signal, isH2c);
   } catch (error) {
     return agentFault(error) ?? failed(signal.aborted ? TIMED_OUT : goNetworkError(error, target));
   }
@@ -112,7 +114,7 @@ async function fetchOnce(
   if (redirects === 0) return failed('stopped after 10 redirects');
   // The probe's Host header follows only a relative redirect.
   const kept = URL.canParse(location) ? new Map([...headers].filter(([name]) => name !== 'Host')) : headers;
-  return fetchOnce(next.href, kept, signal, redirects - 1);
+  return fetchOnce(next.href, kept, signal, isH2c, redirects - 1);
 }
 
 const TIMED_OUT = 'context deadline exceeded (Client.Timeout exceeded while awaiting headers)';
@@ -169,7 +171,7 @@ message HealthCheckResponse { ServingStatus status = 1; }
 enum ServingStatus { UNKNOWN = 0; SERVING = 1; NOT_SERVING = 2; SERVICE_UNKNOWN = 3; }
 `;
 
-/** The gRPC health checking protocol, without TLS. Never rejects. */
+/** The gRPC health checking protocol. Never rejects. */
 export function probeGrpc(
   action: GRPCAction,
   podIP: string,
@@ -180,7 +182,7 @@ export function probeGrpc(
   const method = loadProto('grpc.health.v1', healthProto).service('grpc.health.v1.Health').Check;
   if (!method) throw new Error('the gRPC health service has no method Check');
   const address = joinHostPort(podIP, action.port);
-  const client = new Client(address, credentials.createInsecure(), {
+  const client = new Client(address, action.mode === 'TLS' ? new ProbeTls() : credentials.createInsecure(), {
     'grpc.enable_retries': 0,
     'grpc.initial_reconnect_backoff_ms': 250,
     // The agent's proxy variables are for image pulls, and a proxy cannot reach pods.

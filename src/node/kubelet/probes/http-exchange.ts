@@ -1,4 +1,4 @@
-/** One GET request of a probe or hook on a connection of its own, over HTTP/1.1 or, if TLS negotiates it, HTTP/2. */
+/** One GET request of a probe or hook on a connection of its own, over HTTP/1.1 or HTTP/2. */
 import { constants } from 'node:crypto';
 import { once } from 'node:events';
 import { connect as connectHttp2 } from 'node:http2';
@@ -20,8 +20,13 @@ export const endpointOf = (url: URL): { readonly host: string; readonly port: nu
   port: Number(url.port || (url.protocol === 'https:' ? 443 : 80)),
 });
 
-/** Rejects unless the response's headers arrive. */
-export async function exchange(url: URL, headers: RequestHeaders, signal: AbortSignal): Promise<HttpAnswer> {
+/** Rejects unless the response's headers arrive. TLS negotiates the protocol; without it, `isH2c` decides. */
+export async function exchange(
+  url: URL,
+  headers: RequestHeaders,
+  signal: AbortSignal,
+  isH2c: boolean,
+): Promise<HttpAnswer> {
   const fields = [...headers].flatMap(([name, values]) => values.map((value) => [name, value] as const));
   const invalid = fields.find(([name, value]) => /(?!\t)(?=\p{ASCII})\p{Cc}/u.test(name + value));
   if (invalid) throw new Error(`invalid header field value for ${JSON.stringify(invalid[0])}`);
@@ -39,7 +44,7 @@ export async function exchange(url: URL, headers: RequestHeaders, signal: AbortS
   signal.addEventListener('abort', abort);
   try {
     await once(socket, socket instanceof TLSSocket ? 'secureConnect' : 'connect');
-    const isHttp2 = socket instanceof TLSSocket && socket.alpnProtocol === 'h2';
+    const isHttp2 = socket instanceof TLSSocket ? socket.alpnProtocol === 'h2' : isH2c;
     const { status, location, body } = await (isHttp2 ? askHttp2 : askHttp1)(socket, request);
     return await body().then(
       (bytes) => ({ status, location, body: Buffer.from(bytes, 'latin1').toString() }),
@@ -56,15 +61,16 @@ export async function exchange(url: URL, headers: RequestHeaders, signal: AbortS
   }
 }
 
+/** Like the kubelet, probes do not verify the pod's certificate, nor require secure renegotiation. */
+export const UNVERIFIED_TLS = { rejectUnauthorized: false, secureOptions: constants.SSL_OP_LEGACY_SERVER_CONNECT };
+
 const openTls = (host: string, port: number): TLSSocket =>
   connectTls({
     host,
     port,
     ...(!isIP(host) && { servername: host }),
     ALPNProtocols: ['h2', 'http/1.1'],
-    // Like the kubelet, probes do not verify the pod's certificate, nor require secure renegotiation.
-    rejectUnauthorized: false,
-    secureOptions: constants.SSL_OP_LEGACY_SERVER_CONNECT,
+    ...UNVERIFIED_TLS,
   });
 
 interface Request {
@@ -82,7 +88,8 @@ function askHttp1(socket: Socket, { authority, path, fields }: Request): Promise
 function askHttp2(socket: Socket, { authority, path, fields }: Request): Promise<ResponseHead> {
   return new Promise((resolve, reject) => {
     // The session ends with the socket.
-    const session = connectHttp2('https://pod', { createConnection: () => socket }).on('error', reject);
+    const origin = socket instanceof TLSSocket ? 'https://pod' : 'http://pod';
+    const session = connectHttp2(origin, { createConnection: () => socket }).on('error', reject);
     // Node writes a header's characters as bytes.
     const sent = fields
       .filter(([name]) => !HTTP1_HEADERS.includes(name))

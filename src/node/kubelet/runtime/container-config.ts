@@ -18,6 +18,7 @@ import { linuxResources, type NodeMemory } from './container-resources.ts';
 import { criMount, type PodIsolation } from './isolation.ts';
 import { verifyNonRoot } from './non-root.ts';
 import { namespaceOptions, podGroups, seccompProfile } from './sandbox-config.ts';
+import { stopSignalOf } from './stop-signal.ts';
 
 export interface ContainerInput {
   readonly pod: Pod;
@@ -94,7 +95,7 @@ export function containerConfig(input: ContainerInput): ContainerConfig {
       [annotations.terminationMessagePolicy]: container.terminationMessagePolicy ?? 'File',
       ...(grace !== undefined && { [annotations.terminationGracePeriod]: String(grace) }),
       ...(input.terminationMessageFile && { [annotations.terminationMessageFile]: input.terminationMessageFile }),
-      ...optionAnnotations(pod, container.name),
+      ...optionAnnotations(pod, container),
       ...stopAnnotations(pod, container),
     },
     logPath: logPath(container.name, restartCount),
@@ -109,9 +110,10 @@ export function containerConfig(input: ContainerInput): ContainerConfig {
 }
 
 /** Copied to the container for log rotation and for `drainAll`, which do not have the pod. */
-function optionAnnotations(pod: Pod, name: string): Record<string, string> {
+function optionAnnotations(pod: Pod, container: AnyContainer): Record<string, string> {
+  const { name } = container;
   const [signalKey, logKey] = [stopSignalAnnotation(name), logLimitAnnotation(name)];
-  const { [signalKey]: signal, [logKey]: log } = pod.metadata.annotations ?? {};
+  const [signal, log] = [stopSignalOf(pod, container), pod.metadata.annotations?.[logKey]];
   if (signal !== undefined && signalNumber(signal) === undefined)
     throw new ContainerConfigError(`the annotation ${signalKey} must be a signal, such as SIGINT`);
   if (log !== undefined && !/^([1-9]\d*)?:([1-9]\d*)?$/.test(log))

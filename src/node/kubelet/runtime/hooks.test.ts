@@ -28,6 +28,8 @@ it('accepts any HTTP status, and falls back from HTTPS without credentials', asy
   for (const scheme of ['HTTP', 'HTTPS'] as const) await runHook({ httpGet: { port, scheme, httpHeaders } }, context);
   expect(requests.map((headers) => headers.authorization)).toEqual(['secret', undefined]);
   expect(requests[0]?.['user-agent']).toBe('kube-lifecycle/1.36');
+  await runHook({ httpGet: { port, protocol: 'HTTP2' } }, context);
+  expect(requests).toHaveLength(3);
   await once(server.close(), 'close');
   await expect(runHook({ httpGet: { port } }, context)).rejects.toThrow('connection refused');
 });

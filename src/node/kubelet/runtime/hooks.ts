@@ -69,6 +69,9 @@ async function httpHookFailure(action: HTTPGetAction, context: HookContext): Pro
   const userAgent = `kube-lifecycle/${minorVersion(context.version?.minor ?? baselineMinor)}`;
   const answer = await httpGet(action, context.podIP, context.container, userAgent, context.signal);
   if ('status' in answer) return undefined;
+  // Kubernetes sends a hook over HTTP/1.1 whatever its protocol, so its server may speak nothing else.
+  if (action.protocol === 'HTTP2' && !context.signal.aborted)
+    return httpHookFailure({ ...action, protocol: 'HTTP1' }, context);
   if (action.scheme !== 'HTTPS' || !answer.message.endsWith(NOT_TLS)) return answer.message;
   const httpHeaders = action.httpHeaders?.filter(({ name }) => name.toLowerCase() !== 'authorization');
   return httpHookFailure({ ...action, scheme: 'HTTP', httpHeaders }, context);

@@ -1,14 +1,17 @@
 import type { Pod } from '../../../kube/api/core/v1.gen.ts';
+import { messageOf } from '../../../lib/errors/message-of.ts';
 import type { CriClient } from '../../container-runtime/cri/client.ts';
 import { rpcMessage } from '../../container-runtime/util/rpc-error.ts';
 import { cpuQuantity, memoryQuantity } from '../allocation/amounts.ts';
 import type { ContainerUpdate, ResizePlan } from '../allocation/resize-plan.ts';
 import { type PodCgroups, type PodLimits, podLimits } from '../cgroups/pod-cgroups.ts';
+import type { VolumeManager } from '../volumes/types.ts';
 import { type CpuPlacement, linuxResources, type NodeMemory } from './container-resources.ts';
 
 export interface ResizerOptions {
   readonly cri: Pick<CriClient, 'updateContainerResources'>;
   readonly cgroups: Pick<PodCgroups, 'current' | 'set' | 'memoryUsage'>;
+  readonly volumes: Pick<VolumeManager, 'resize'>;
   readonly memory: NodeMemory;
   readonly cpus?: CpuPlacement;
   /** Called after a container's resources were updated. */
@@ -16,8 +19,8 @@ export interface ResizerOptions {
 }
 
 /**
- * Applies a resize plan: memory, then CPU. The pod's cgroup grows before its containers and shrinks after them. Rejects
- * with Kubernetes' message; completed steps stay applied and recorded.
+ * Applies a resize plan: memory, then CPU. The pod's cgroup grows before its containers and shrinks after them, and
+ * memory volumes stay within it. Rejects with Kubernetes' message; completed steps stay applied and recorded.
  */
 export async function resizePod(options: ResizerOptions, pod: Pod, plan: ResizePlan): Promise<void> {
   const { cgroups } = options;
@@ -28,17 +31,28 @@ export async function resizePod(options: ResizerOptions, pod: Pod, plan: ResizeP
   const memory = desired.memory ?? current.memory;
   const quota = desired.quota ?? current.quota;
   const more = (now: number | undefined, before: number | undefined) => (now ?? Infinity) > (before ?? Infinity);
+  await resizeVolumes(options, plan, false);
   if (plan.memory.length > 0 || plan.pod) {
     if (more(memory, current.memory)) await cgroups.set(pod, { memory });
     await updateContainers(options, pod, plan.memory, 'memory');
     if (more(current.memory, memory)) await cgroups.set(pod, { memory });
   }
+  await resizeVolumes(options, plan, true);
   if (plan.cpu.length > 0 || plan.pod) {
     if (more(quota, current.quota)) await cgroups.set(pod, { quota });
     if (desired.shares > current.shares) await cgroups.set(pod, { shares: desired.shares });
     await updateContainers(options, pod, plan.cpu, 'cpu');
     if (desired.shares < current.shares) await cgroups.set(pod, { shares: desired.shares });
     if (more(current.quota, quota)) await cgroups.set(pod, { quota });
+  }
+}
+
+async function resizeVolumes({ volumes }: ResizerOptions, plan: ResizePlan, grows: boolean): Promise<void> {
+  for (const volume of plan.volumes.filter((one) => one.grows === grows)) {
+    await volumes.resize(volume).catch((error: unknown) => {
+      const hint = grows ? '' : `its files may need more than ${volume.bytes} bytes; delete some, or raise the limit: `;
+      throw new Error(`failed to resize volume ${volume.name}: ${hint}${messageOf(error)}`);
+    });
   }
 }
 

@@ -2,7 +2,6 @@ import { join } from 'node:path';
 import type { Pod, SeccompProfile } from '../../../kube/api/core/v1.gen.ts';
 import { isSidecar } from '../../../kube/api/helpers/pod-containers.ts';
 import { podTotals } from '../../../kube/api/helpers/pod-resources.ts';
-import { dottedSysctl } from '../../../kube/api/helpers/sysctls.ts';
 import { quantityMillis, quantityUnits } from '../../../kube/schema/scalars/quantity.ts';
 import { annotations, podLabels } from '../../container-runtime/cri/labels.ts';
 import type {
@@ -15,6 +14,7 @@ import type {
 import { cpuQuota, cpuShares } from '../cgroups/resources.ts';
 import { podUid } from '../container/pod.ts';
 import { ContainerConfigError } from '../env/types.ts';
+import { podSysctls } from '../support/sysctls.ts';
 import { type DnsSettings, dnsConfig } from './dns.ts';
 import { podHostname } from './hosts-file.ts';
 import type { PodIsolation } from './isolation.ts';
@@ -26,6 +26,7 @@ type Amounts = Readonly<Record<string, string>>;
 
 export interface SandboxSettings extends DnsSettings {
   readonly logDir: string;
+  readonly defaultSysctls?: Readonly<Record<string, string>>;
 }
 
 /** `<logDir>/<namespace>_<name>_<uid>`: where the logs of a pod's containers are. */
@@ -99,7 +100,7 @@ export async function sandboxConfig(
       },
       resources: sandboxResources(podTotals(withoutOverhead, 'requests'), podTotals(withoutOverhead, 'limits')),
       overhead: overhead ? sandboxResources(overhead, overhead) : {},
-      sysctls: Object.fromEntries((security.sysctls ?? []).map(({ name, value }) => [dottedSysctl(name), value])),
+      sysctls: podSysctls(pod, settings.defaultSysctls),
     },
   };
 }

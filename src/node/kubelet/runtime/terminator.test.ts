@@ -83,6 +83,21 @@ it.each([
   expect(calls).toEqual([`0s main signal ${number}`, '8s main grace 0', '8s s0']);
 });
 
+it.each([
+  ['SIGUSR1', 10],
+  ['SIGCLD', 17],
+  ['SIGRTMAX-1', 63],
+] as const)('sends the stopSignal %s, also when the grace period is shortened', async (stopSignal, number) => {
+  const { clock, calls, terminator } = setUp(99);
+  const main = container('main', { lifecycle: { stopSignal } });
+  const state = runtime([instance(main, 'running', { id: 'main', stopSignal })]);
+  void terminator.killPod(pod({ containers: [main], terminationGracePeriodSeconds: 30 }), state);
+  await clock.advance(1000);
+  void terminator.shortenGracePeriod(state, 2);
+  await clock.advance(2000);
+  expect(calls).toEqual([`0s main signal ${number}`, `1s main signal ${number}`, '3s main grace 0']);
+});
+
 it('runs the hooks ahead of the kill, once for each instance', async () => {
   const { clock, calls, terminator } = setUp(0);
   const main = container('main', { lifecycle: { preStop: { sleep: { seconds: 3 } } } });

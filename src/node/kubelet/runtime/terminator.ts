@@ -1,5 +1,5 @@
 import { controlOf } from '../../../kube/api/contracts/container-control.ts';
-import { signalNumber, stopSignalAnnotation } from '../../../kube/api/contracts/container-options.ts';
+import { signalNumber } from '../../../kube/api/contracts/container-options.ts';
 import type { Pod } from '../../../kube/api/core/v1.gen.ts';
 import { type AnyContainer, isSidecar } from '../../../kube/api/helpers/pod-containers.ts';
 import type { ClusterVersion } from '../../../kube/client/cluster-version.ts';
@@ -14,6 +14,7 @@ import { containerReference, containerSpec, podUid } from '../container/pod.ts';
 import type { RuntimeContainer, RuntimePod } from '../container/state.ts';
 import { MINIMUM_GRACE } from '../container/termination.ts';
 import { hookEvent, runHook } from './hooks.ts';
+import { stopSignalOf, stopWithRecordedSignal } from './stop-signal.ts';
 
 export interface TerminatorOptions {
   readonly cri: Pick<CriClient, 'execSync' | 'signalContainer' | 'stopContainer' | 'stopPodSandbox'>;
@@ -62,7 +63,7 @@ export class Terminator {
     if (grace > 0) await this.#within(grace, prepare);
     const left = grace - Math.max(0, Math.floor((clock.now() - started) / 1000));
     const seconds = override === 0 ? 0 : Math.max(left, MINIMUM_GRACE);
-    const isSignalled = seconds > 0 && (await this.#sendStopSignal(pod, name, id, seconds));
+    const isSignalled = seconds > 0 && container && (await this.#sendStopSignal(pod, container, id, seconds));
     await cri.stopContainer(id, isSignalled ? 0 : seconds).catch(ignoreNotFound);
   }
 
@@ -111,17 +112,17 @@ export class Terminator {
     return pod.spec.hostNetwork ? this.#options.hostIPs() : (runtime.sandboxes[0]?.ips ?? []);
   }
 
-  /** Sends the signal of the pod's annotation, and waits for the exit. False if the image's signal must do. */
-  async #sendStopSignal(pod: Pod, name: string, id: string, seconds: number): Promise<boolean> {
+  /** Sends the pod's own stop signal, and waits for the exit. False if the image's signal must do. */
+  async #sendStopSignal(pod: Pod, container: AnyContainer, id: string, seconds: number): Promise<boolean> {
     const { cri, recorder } = this.#options;
-    const signal = signalNumber(pod.metadata.annotations?.[stopSignalAnnotation(name)] ?? '');
+    const signal = signalNumber(stopSignalOf(pod, container) ?? '');
     if (signal === undefined) return false;
     try {
       await cri.signalContainer(id, signal, seconds);
       return true;
     } catch (error) {
       if (!isCriNotFound(error))
-        recorder.event(containerReference(pod, name), 'Warning', 'FailedStopSignal', messageOf(error));
+        recorder.event(containerReference(pod, container.name), 'Warning', 'FailedStopSignal', messageOf(error));
       return false;
     }
   }
@@ -151,7 +152,7 @@ export class Terminator {
   /** Shortens the grace period of a pod that is already stopping. */
   async shortenGracePeriod(runtime: RuntimePod, grace: number): Promise<void> {
     const running = runtime.containers.filter((c) => c.state === 'running');
-    await Promise.all(running.map((c) => this.#options.cri.stopContainer(c.id, grace)));
+    await Promise.all(running.map((c) => stopWithRecordedSignal(this.#options.cri, c, grace)));
   }
 
   /** A sandbox that died (a crash, a reboot) holds its IP address until it is stopped through CRI. */

@@ -93,7 +93,10 @@ export function simulatedNode({ name, address, zone, group, minor }: NodeSpec, n
       ],
       conditions: conditionsOf(group, now),
       // Neither resizes of pod-level resources nor restart rules are simulated.
-      declaredFeatures: ['InPlacePodVerticalScalingInitContainers'],
+      declaredFeatures: [
+        'InPlacePodVerticalScalingInitContainers',
+        ...(minor >= 38 ? ['InPlacePodVerticalScalingMemoryBackedVolumes', 'PodCertificateMLDSA'] : []),
+      ],
       nodeInfo: {
         architecture: 'amd64',
         operatingSystem: 'linux',

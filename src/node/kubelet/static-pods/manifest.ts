@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import type { Pod } from '../../../kube/api/core/v1.gen.ts';
-import { qosClass } from '../../../kube/api/helpers/pod-qos.ts';
+import { hasPodResources, qosClass } from '../../../kube/api/helpers/pod-qos.ts';
 import { MIRROR_ANNOTATION } from '../../../kube/api/machinery/annotations.ts';
 import { dns1123LabelProblems, dns1123SubdomainProblems } from '../../../kube/api/machinery/names.ts';
 import type { Mutable } from '../../../kube/api/machinery/resource.ts';
@@ -81,6 +81,8 @@ function staticPod(value: unknown, context: ManifestContext, ignored: readonly s
     },
     status: {},
   };
+  // Before 1.37 an empty one hides the containers' resources, and a static pod starts before the version is known.
+  if (!hasPodResources(pod.spec) && !pod.spec.resources?.claims) delete pod.spec.resources;
   const problem = prepare(pod);
   if (problem) throw new Error(problem);
   const result: Pod = { ...pod, status: { phase: 'Pending', qosClass: qosClass(pod.spec) } };

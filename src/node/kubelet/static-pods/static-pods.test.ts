@@ -29,6 +29,11 @@ describe('a manifest', () => {
     ]);
   });
 
+  test('takes its QoS class from its containers if its own resources are empty', () => {
+    const [pod] = parse(manifest('a, resources: {requests: {cpu: 1}}', 'resources: {}'));
+    expect([pod?.spec.resources, pod?.status.qosClass]).toEqual([undefined, 'Burstable']);
+  });
+
   test('has a UID that depends on its content and the node, not on formatting', () => {
     const json =
       '{"spec":{"containers":[{"image":"a","name":"c"}]},"metadata":{"name":"web"},"kind":"Pod","apiVersion":"v1"}';

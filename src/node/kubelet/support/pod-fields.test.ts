@@ -46,13 +46,13 @@ const implemented = {
 
   Probe: `exec httpGet tcpSocket grpc initialDelaySeconds timeoutSeconds periodSeconds successThreshold failureThreshold
     terminationGracePeriodSeconds`,
-  Lifecycle: 'postStart preStop',
+  Lifecycle: 'postStart preStop stopSignal',
   LifecycleHandler: 'exec httpGet sleep',
   ExecAction: 'command',
-  HTTPGetAction: 'path port host scheme httpHeaders',
+  HTTPGetAction: 'path port host scheme httpHeaders protocol',
   HTTPHeader: 'name value',
   TCPSocketAction: 'port host',
-  GRPCAction: 'port service',
+  GRPCAction: 'port service mode',
   SleepAction: 'seconds',
 
   EnvFromSource: 'prefix configMapRef secretRef',
@@ -68,7 +68,7 @@ const implemented = {
 
   Volume: 'name hostPath emptyDir secret nfs persistentVolumeClaim downwardAPI configMap projected csi ephemeral image',
   HostPathVolumeSource: 'path type',
-  EmptyDirVolumeSource: 'medium sizeLimit',
+  EmptyDirVolumeSource: 'medium sizeLimit mode',
   SecretVolumeSource: 'secretName items defaultUser defaultMode optional',
   ConfigMapVolumeSource: 'name items defaultUser defaultMode optional',
   KeyToPath: 'key path mode user',
@@ -93,7 +93,6 @@ const implemented = {
 const refused = {
   Volume: `gcePersistentDisk awsElasticBlockStore gitRepo iscsi glusterfs rbd flexVolume cinder cephfs flocker fc azureFile
     vsphereVolume quobyte azureDisk photonPersistentDisk portworxVolume scaleIO storageos`,
-  Lifecycle: 'stopSignal',
   LifecycleHandler: 'tcpSocket',
 };
 

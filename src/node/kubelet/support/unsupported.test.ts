@@ -41,7 +41,7 @@ it.each<[Partial<Container>, string | undefined]>([
   [{ securityContext: { seLinuxOptions: {} } }, undefined],
   [{ volumeMounts: [{ name: 'v', mountPath: '/v', recursiveReadOnly: 'Enabled' }] }, 'RecursiveReadOnlyNotSupported'],
   [{ volumeMounts: [{ name: 'v', mountPath: '/v', recursiveReadOnly: 'IfPossible' }] }, undefined],
-  [{ lifecycle: { stopSignal: 'SIGUSR1' } }, 'StopSignalNotSupported'],
+  [{ lifecycle: { stopSignal: 'SIGUSR1' } }, undefined],
 ])('container of any kind %j: %s', (fields, reason) => {
   const one = container('c', fields);
   expect(checkPodSupport(pod({ containers: [one] }), node, '')?.reason).toBe(reason);

@@ -66,8 +66,6 @@ export function checkContainerSupport(
       of('recursiveReadOnly: Enabled'),
       'it needs Linux 5.12 with runc 1.1 or crun 1.8.6, or use IfPossible',
     );
-  if (container.lifecycle?.stopSignal)
-    return unsupported('StopSignal', of('lifecycle.stopSignal'), 'set STOPSIGNAL in the image');
   return undefined;
 }
 

@@ -42,9 +42,8 @@ function fileOf(data: Uint8Array, own: Pick<KeyToPath, 'mode' | 'user'>, default
 
 /** Only the pod's processes may read a credential, if their user or group is known. setGroup gives the fsGroup access. */
 function credentialFile(pod: Pod, text: string, user: number | undefined, defaults: FileDefaults): FileProjection {
-  const runAsUser = commonUser(pod);
-  const owner = user ?? defaults.defaultUser ?? runAsUser;
-  const closed = runAsUser !== undefined || pod.spec.securityContext?.fsGroup !== undefined;
+  const owner = user ?? defaults.defaultUser ?? commonUser(pod);
+  const closed = owner !== undefined || pod.spec.securityContext?.fsGroup !== undefined;
   return fileOf(Buffer.from(text), { user: owner, mode: closed ? 0o600 : undefined }, defaults);
 }
 

@@ -1,17 +1,21 @@
 import { existsSync } from 'node:fs';
 import { chmod, mkdir, stat, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import type { HostPathVolumeSource, PersistentVolume, Pod, Volume } from '../../../kube/api/core/v1.gen.ts';
+import type {
+  EmptyDirVolumeSource,
+  HostPathVolumeSource,
+  PersistentVolume,
+  Pod,
+  Volume,
+} from '../../../kube/api/core/v1.gen.ts';
 import { holdOf } from '../../../kube/api/helpers/local-volumes.ts';
 import { allContainers } from '../../../kube/api/helpers/pod-containers.ts';
 import { sizedHandleOf } from '../../../kube/api/helpers/sized-volumes.ts';
 import type { Client } from '../../../kube/client/client.ts';
 import { quote } from '../../../kube/schema/messages/quote.ts';
-import { quantityUnits } from '../../../kube/schema/scalars/quantity.ts';
 import type { Clock } from '../../../lib/async/clock.ts';
 import { ignoreErrno } from '../../../lib/errors/errno.ts';
 import { mountsBelow } from '../../../lib/fs/mount-table.ts';
-import { podResources } from '../cgroups/resources.ts';
 import { podUid } from '../container/pod.ts';
 import { type VolumeMetrics, volumePlugin } from '../metrics/volume-metrics.ts';
 import { hostHasSeLinux } from '../util/selinux.ts';
@@ -25,6 +29,7 @@ import { checkHostPath, type HostPathHooks, type PinUse, type ReachedPath } from
 import { type HostVolumeRequest, ignoredOptions, isTrivialOption, setUpHostVolume, setUpNfs } from './host-volumes.ts';
 import { hugePagesFileSystem, isHugePagesMedium } from './huge-pages.ts';
 import { withCurrentPath } from './local-path-location.ts';
+import { memorySize } from './memory-volumes.ts';
 import { configMapPayload, downwardPayload, type PayloadSources, projectedPayload, secretPayload } from './payload.ts';
 import { boundVolume } from './persistent.ts';
 import { ensureMounted, volumeDir } from './pod-mounts.ts';
@@ -133,10 +138,10 @@ export class VolumeSetUp {
       return { ...mounted(await setUpNfs(request, volume.nfs)), readOnly };
     }
     if (volume.emptyDir) {
-      const { medium = '', sizeLimit } = volume.emptyDir;
+      const { medium = '', mode, sizeLimit } = volume.emptyDir;
       const dir = isHugePagesMedium(medium)
-        ? await this.#hugePages(pod, volume.name, hugePagesFileSystem(pod, medium, sizeLimit), signal)
-        : await this.#directory(pod, 'empty-dir', volume.name, medium === 'Memory', sizeLimit);
+        ? await this.#hugePages(pod, volume.name, hugePagesFileSystem(pod, medium, sizeLimit), mode, signal)
+        : await this.#directory(pod, 'empty-dir', volume.name, medium === 'Memory', volume.emptyDir);
       return { ...mounted(dir), relabel: true, writer: 'pod' };
     }
     if (volume.configMap) {
@@ -292,8 +297,14 @@ export class VolumeSetUp {
   }
 
   /** Creates the directory of a volume that has its pod's lifetime. */
-  async #directory(pod: Pod, kind: string, name: string, memory: boolean, sizeLimit?: string): Promise<string> {
-    const { mounter, podsDir } = this.#options;
+  async #directory(
+    pod: Pod,
+    kind: string,
+    name: string,
+    memory: boolean,
+    { mode, sizeLimit }: EmptyDirVolumeSource = {},
+  ): Promise<string> {
+    const { allocatable, mounter, podsDir } = this.#options;
     const podDir = join(podsDir, podUid(pod));
     const dir = volumeDir(podsDir, pod, kind, name);
     const ready = join(
@@ -308,31 +319,27 @@ export class VolumeSetUp {
     if (exists && isMounted === memory && (await stat(join(ready, 'ready')).catch(() => undefined))) return dir;
     await mkdir(join(dir, '..'), { recursive: true, mode: 0o750 });
     await mkdir(dir, { recursive: true, mode: PERMISSIONS });
-    if (memory && !isMounted) await mounter.tmpfs(dir, this.#memorySize(pod, sizeLimit));
-    await chmod(dir, memory ? STICKY | PERMISSIONS : PERMISSIONS);
+    if (memory && !isMounted) await mounter.tmpfs(dir, memorySize(pod, sizeLimit, allocatable));
+    await chmod(dir, mode ?? (memory ? STICKY | PERMISSIONS : PERMISSIONS));
     await applyFsGroup(pod, dir);
     await mkdir(ready, { recursive: true, mode: 0o750 });
     await writeFile(join(ready, 'ready'), '', { mode: 0o640 });
     return dir;
   }
 
-  async #hugePages(pod: Pod, name: string, fileSystem: FileSystem, signal: AbortSignal): Promise<string> {
+  async #hugePages(
+    pod: Pod,
+    name: string,
+    fileSystem: FileSystem,
+    mode: number | undefined,
+    signal: AbortSignal,
+  ): Promise<string> {
     const dir = volumeDir(this.#options.podsDir, pod, 'empty-dir', name);
     const { mounter } = this.#options;
     await ensureMounted(mounter, dir, () => mounter.mount(fileSystem, dir, signal));
-    await chmod(dir, PERMISSIONS);
+    await chmod(dir, mode ?? PERMISSIONS);
     await applyFsGroup(pod, dir);
     return dir;
-  }
-
-  /** A tmpfs volume's size in bytes: the smallest of sizeLimit, the pod's memory limit and node allocatable. */
-  #memorySize(pod: Pod, sizeLimit: string | undefined): number {
-    const sizes = [quantityUnits(this.#options.allocatable.memory)];
-    const { memoryLimit } = podResources(pod);
-    if (memoryLimit) sizes.push(memoryLimit);
-    const asked = quantityUnits(sizeLimit);
-    if (asked > 0) sizes.push(asked);
-    return Math.min(...sizes);
   }
 
   async #write(pod: Pod, dir: string, payload: Payload): Promise<MountedVolume> {

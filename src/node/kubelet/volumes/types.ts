@@ -47,6 +47,16 @@ export interface PodVolumes {
   readonly groups?: readonly number[];
 }
 
+/** A memory volume that must get another size. */
+export interface VolumeResize {
+  readonly name: string;
+  readonly dir: string;
+  readonly bytes: number;
+  readonly grows: boolean;
+}
+
+export type ReportWarning = (pod: Pod, reason: string, message: string) => void;
+
 /** Mounts an image volume and returns its directory. */
 export type MountImage = (pod: Pod, volume: Volume) => Promise<string>;
 
@@ -62,8 +72,11 @@ export interface VolumeManager {
    * predates this agent.
    */
   update(pod: Pod): void;
-  /** `report` gets the message of a FailedMount event when a mounted volume cannot be updated. */
-  onRefreshFailure(report: (pod: Pod, message: string) => void): void;
+  /** `report` gets Warning events, such as FailedMount when a mounted volume cannot be updated. */
+  onWarning(report: ReportWarning): void;
+  /** `pod` has its allocated resources. */
+  memoryResizes(pod: Pod): readonly VolumeResize[];
+  resize(volume: VolumeResize): Promise<void>;
   /** Brings all projected files up to date now, because their timers cannot be trusted after a clock jump. */
   refresh(): void;
   /** Gives all pods new service account tokens. Rejects if a pod keeps an old one. */

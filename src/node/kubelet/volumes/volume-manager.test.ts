@@ -25,6 +25,7 @@ import { formatTime } from '../../../kube/schema/scalars/time.ts';
 import { settle } from '../../../lib/async/clock.ts';
 import { type Logger, silent } from '../../../lib/log.ts';
 import { ContainerConfigError } from '../env/types.ts';
+import { ignoredOptions } from './host-volumes.ts';
 import type { VolumeManager } from './types.ts';
 import { type FakeMounter, fakeMounter } from './util/fake-mounter.testing.ts';
 import { ServiceAccountTokens } from './util/tokens.ts';
@@ -190,7 +191,7 @@ describe('a configMap volume', () => {
     await updated(async () => (await text('configmap', 'a')) === '2');
     await updated(async () => !(await readdir(volumeDir('configmap'))).includes('old'));
     const reported: string[] = [];
-    manager.onRefreshFailure((_, message) => reported.push(message));
+    manager.onWarning((_pod, _reason, message) => reported.push(message));
     await fixture.client.resource(configmaps).delete('default', 'c');
     await settle(20);
     expect(await text('configmap', 'new')).toBe('y');
@@ -674,6 +675,11 @@ describe('a claim', () => {
     const containerStatuses = [{ ...crashed, state: { terminated: { exitCode: 1 } } }];
     const volumes = await mount({ ...claimed, status: { containerStatuses } });
     expect((await volumes.mountsFor('main', none)).mounts[0]?.hostPath).toBe(podsDir);
+  });
+
+  it('reports the mount options of a raw block volume, and does not fail', async () => {
+    const spec = { local: { path: podsDir }, volumeMode: 'Block', mountOptions: ['ro', 'discard'] } as const;
+    expect(await ignoredOptions(spec)).toEqual(['discard']);
   });
 
   it('is read-only with the mount option ro', async () => {

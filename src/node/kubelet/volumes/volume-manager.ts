@@ -24,12 +24,13 @@ import type { CsiVolumes } from './csi/volumes.ts';
 import { ExclusiveVolumes } from './exclusive-volumes.ts';
 import type { HostPathHooks } from './host-path.ts';
 import { lastChange } from './last-change.ts';
+import { memoryResizes } from './memory-volumes.ts';
 import { MissingObjectError, ObjectCache } from './object-cache.ts';
 import { isClaim, mayBeCsi, needsRefresh, referencedObjects, usedVolumes } from './references.ts';
 import { type MountedVolume, mounted, VolumeSetUp } from './set-up.ts';
 import { readFileWithin } from './sub-path.ts';
 import { podsOnDisk, tearDown } from './tear-down.ts';
-import type { MountImage, PodVolumes, SizedVolumes, VolumeManager } from './types.ts';
+import type { MountImage, PodVolumes, ReportWarning, SizedVolumes, VolumeManager, VolumeResize } from './types.ts';
 import { volumeUsage } from './usage.ts';
 import { AttachLimitError, VolumeErrors } from './util/errors.ts';
 import { type Mounter, systemMounter } from './util/mounter.ts';
@@ -114,7 +115,8 @@ class NodeVolumes implements VolumeManager {
   readonly #metrics: VolumeMetrics;
   readonly #damageCheck: Timer;
   #stopped = false;
-  #onRefreshFailure: ((pod: Pod, message: string) => void) | undefined;
+  readonly #allocatable: NodeAllocatable;
+  #warn: ReportWarning = () => {};
 
   constructor(options: VolumeManagerOptions) {
     const { client, podsDir, allocatable, clock, random = Math.random, mounter = systemMounter, csi } = options;
@@ -123,11 +125,12 @@ class NodeVolumes implements VolumeManager {
     this.#clock = clock;
     this.#log = options.log;
     this.#mounter = mounter;
+    this.#allocatable = allocatable;
     const dependencies = { clock, log: this.#log, random };
     const onChange = (uid: string) => this.#refreshSoon(uid);
     this.#objects = new ObjectCache(client, dependencies, onChange);
     this.#trustBundles = new TrustBundles(client, dependencies, onChange);
-    this.#certificates = new PodCertificates(client, dependencies, onChange);
+    this.#certificates = new PodCertificates(client, dependencies, onChange, (...event) => this.#warn(...event));
     this.#tokens = new ServiceAccountTokens(client, clock, random);
     this.#damageCheck = poll(clock, DAMAGE_CHECK_MS, () => {
       for (const [uid, state] of this.#pods) if (state.stamp && state.stamp !== stampOf(state)) this.#refreshSoon(uid);
@@ -259,8 +262,16 @@ class NodeVolumes implements VolumeManager {
     this.#exclusive.release(podUid);
   }
 
-  onRefreshFailure(report: (pod: Pod, message: string) => void): void {
-    this.#onRefreshFailure = report;
+  onWarning(report: ReportWarning): void {
+    this.#warn = report;
+  }
+
+  memoryResizes(pod: Pod): readonly VolumeResize[] {
+    return memoryResizes(pod, this.#podsDir, this.#allocatable);
+  }
+
+  resize({ dir, bytes }: VolumeResize): Promise<void> {
+    return this.#mounter.resizeTmpfs(dir, bytes);
   }
 
   refresh(): void {
@@ -377,7 +388,7 @@ class NodeVolumes implements VolumeManager {
 
   /** ConfigMaps, Secrets and ServiceAccounts may be deleted before their pods, as in a terminating namespace. */
   #reportRefreshFailure(pod: Pod, error: unknown): void {
-    if (!pod.metadata.deletionTimestamp) this.#onRefreshFailure?.(pod, messageOf(error));
+    if (!pod.metadata.deletionTimestamp) this.#warn(pod, 'FailedMount', messageOf(error));
     const about = { pod: podDescription(pod), why: messageOf(error) };
     if (pod.metadata.deletionTimestamp) this.#log.debug(about, 'cannot refresh a volume of a terminating pod');
     else if (isSourceDeleted(error)) this.#log.info(about, 'volume source deleted, keeping its files');

@@ -28,13 +28,14 @@ export async function podCertificateProblem(write: NodeWrite): Promise<string | 
 
   const sources = (pod.spec.volumes ?? []).flatMap(({ projected }) => projected?.sources ?? []);
   if (sources.some(({ podCertificate }) => podCertificate?.signerName === spec.signerName)) return undefined;
-  const verb = 'request-podcertificate-signer';
+  const verb = 'request-serviceaccounts-podcertificate-signer';
   const { allowed } = await authorizer.authorize({
     user: request.context.user,
     verb,
     group: 'certificates.k8s.io',
     version: 'v1',
-    resource: spec.signerName,
+    // In a role, a slash would name a subresource.
+    resource: spec.signerName.replaceAll('/', ':'),
     subresource: '',
     namespace,
     name: spec.serviceAccountName,

@@ -37,6 +37,8 @@ import {
 import { type FieldError, fieldErrors } from '../../../../kube/schema/errors/field-error.ts';
 import { deepEqual } from '../../../../kube/schema/json/equal.ts';
 import { timeToMs } from '../../../../kube/schema/scalars/time.ts';
+import type { Minor } from '../../../../lib/kubernetes-version.ts';
+import { mlDsaAlgorithm } from '../../../../lib/x509/ml-dsa.ts';
 import { certificateIn, pemBlocks } from '../../../../lib/x509/pem-blocks.ts';
 import { decodeCertificateRequest, SignatureError } from '../../../../lib/x509/x509.ts';
 import { conditions } from '../shared/conditions.ts';
@@ -65,7 +67,8 @@ export const userAnnotations = define<Readonly<Record<string, string>>>(() => [
   derived((all) => Object.entries(all).flat().join(''), maxBytes(MAX_ANNOTATION_BYTES)),
 ]);
 
-function keyProblem({ asymmetricKeyType: type, asymmetricKeyDetails: details }: KeyObject): string | undefined {
+function keyProblem(key: KeyObject, acceptsMlDsa: boolean): string | undefined {
+  const { asymmetricKeyType: type, asymmetricKeyDetails: details } = key;
   if (type === 'ec') {
     const isNist = ['prime256v1', 'secp384r1', 'secp521r1'].includes(details?.namedCurve ?? '');
     return isNist ? undefined : 'elliptic public keys must use curve P256, P384, or P521';
@@ -74,43 +77,51 @@ function keyProblem({ asymmetricKeyType: type, asymmetricKeyDetails: details }: 
     return [3072, 4096].includes(details?.modulusLength ?? 0)
       ? undefined
       : 'RSA keys must have modulus size 3072 or 4096';
-  return type === 'ed25519' ? undefined : 'unknown public key type; supported types are Ed25519, ECDSA, and RSA';
+  if (type === 'ed25519' || (acceptsMlDsa && mlDsaAlgorithm(key))) return undefined;
+  return `unknown public key type; supported types are Ed25519, ECDSA, ${acceptsMlDsa ? 'RSA, and ML-DSA' : 'and RSA'}`;
 }
 
-function stubProblem(stub: Buffer): string | undefined {
+function stubProblem(stub: Buffer, acceptsMlDsa: boolean): string | undefined {
   try {
-    return keyProblem(decodeCertificateRequest(stub).publicKey);
+    return keyProblem(decodeCertificateRequest(stub, { acceptsMlDsa }).publicKey, acceptsMlDsa);
   } catch (error) {
     return error instanceof SignatureError ? 'invalid signature' : 'must be a valid PKCS#10 CSR';
   }
 }
 
-const stubRequest = custom<string>((base64, parent, context, cursor) => {
-  const stub = Buffer.from(base64, 'base64');
-  if (stub.length > MAX_STUB_BYTES) return void cursor.errors.push(fieldErrors.tooLong(cursor.path, MAX_STUB_BYTES));
-  const problem = stubProblem(stub);
-  if (problem) invalidWithoutValue(problem).onValue(base64, parent, context, cursor);
-});
+const stubRequest = (acceptsMlDsa: boolean) =>
+  custom<string>((base64, parent, context, cursor) => {
+    const stub = Buffer.from(base64, 'base64');
+    if (stub.length > MAX_STUB_BYTES) return void cursor.errors.push(fieldErrors.tooLong(cursor.path, MAX_STUB_BYTES));
+    const problem = stubProblem(stub, acceptsMlDsa);
+    if (problem) invalidWithoutValue(problem).onValue(base64, parent, context, cursor);
+  });
 
 const uid = define<string>(() => orEmpty(matches(/./s, 'must not be empty'), maxBytes(128)));
 
-export const validatePodCertificateRequest = validator<PodCertificateRequest>(() => ({
-  spec: {
-    signerName: required(signerName),
-    unverifiedUserAnnotations: userAnnotations,
-    podName: orEmpty(dnsSubdomain),
-    podUID: uid,
-    serviceAccountName: orEmpty(dnsSubdomain),
-    serviceAccountUID: uid,
-    nodeName: orEmpty(dnsSubdomain),
-    nodeUID: uid,
-    maxExpirationSeconds: invalidIf(
-      (seconds, spec) => seconds < MIN_LIFETIME_SECONDS || seconds > maxLifetimeSeconds(spec.signerName),
-      (_, spec) => `must be in the range [${MIN_LIFETIME_SECONDS}, ${maxLifetimeSeconds(spec.signerName)}]`,
-    ),
-    stubPKCS10Request: required(stubRequest),
-  },
-}));
+const requestValidator = (acceptsMlDsa: boolean) =>
+  validator<PodCertificateRequest>(() => ({
+    spec: {
+      signerName: required(signerName),
+      unverifiedUserAnnotations: userAnnotations,
+      podName: orEmpty(dnsSubdomain),
+      podUID: uid,
+      serviceAccountName: orEmpty(dnsSubdomain),
+      serviceAccountUID: uid,
+      nodeName: orEmpty(dnsSubdomain),
+      nodeUID: uid,
+      maxExpirationSeconds: invalidIf(
+        (seconds, spec) => seconds < MIN_LIFETIME_SECONDS || seconds > maxLifetimeSeconds(spec.signerName),
+        (_, spec) => `must be in the range [${MIN_LIFETIME_SECONDS}, ${maxLifetimeSeconds(spec.signerName)}]`,
+      ),
+      stubPKCS10Request: required(stubRequest(acceptsMlDsa)),
+    },
+  }));
+
+const [withoutMlDsa, withMlDsa] = [requestValidator(false), requestValidator(true)];
+
+export const validatePodCertificateRequest = (request: PodCertificateRequest, { minor }: { readonly minor: Minor }) =>
+  (minor >= 38 ? withMlDsa : withoutMlDsa)(request);
 
 export const validatePodCertificateRequestUpdate = updateValidator<PodCertificateRequest>(() => ({
   spec: when((spec, _, { old }) => !deepEqual(spec, old.spec), invalid(IMMUTABLE)),
@@ -134,7 +145,9 @@ function chainProblem(chain: string, { old, leaf }: Issuance): string | undefine
   if (!leaf) return 'leaf certificate does not parse as valid X.509';
   if (!blocks.slice(1).every(certificateIn)) return 'intermediate certificate does not parse as valid X.509';
   const { stubPKCS10Request, maxExpirationSeconds } = old.spec;
-  if (!hasKey(leaf, decodeCertificateRequest(Buffer.from(stubPKCS10Request, 'base64')).publicKey))
+  if (
+    !hasKey(leaf, decodeCertificateRequest(Buffer.from(stubPKCS10Request, 'base64'), { acceptsMlDsa: true }).publicKey)
+  )
     return 'leaf certificate was not issued to the requested public key';
   const seconds = (leaf.validToDate.getTime() - leaf.validFromDate.getTime()) / 1000;
   if (seconds < MIN_LIFETIME_SECONDS) return 'leaf certificate lifetime must be >= 1 hour';

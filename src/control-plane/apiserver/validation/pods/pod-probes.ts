@@ -1,4 +1,5 @@
-import type { Container, LifecycleHandler, Probe } from '../../../../kube/api/core/v1.gen.ts';
+import type { Container, HTTPGetAction, LifecycleHandler, Probe } from '../../../../kube/api/core/v1.gen.ts';
+import { coreV1 } from '../../../../kube/api/core/v1.ts';
 import {
   between,
   forbidden,
@@ -15,7 +16,17 @@ import {
   portNumberOrName,
   positive,
 } from '../../../../kube/api/validation/formats.ts';
-import { at, define, each, orElse, orEmpty, union } from '../../../../kube/api/validation/rules.ts';
+import {
+  at,
+  cases,
+  define,
+  each,
+  optional,
+  orElse,
+  orEmpty,
+  union,
+  when,
+} from '../../../../kube/api/validation/rules.ts';
 import type { PodScope } from './pod-scope.ts';
 
 const secondHandler = define<unknown>(() => forbidden('may not specify more than 1 handler type'));
@@ -25,18 +36,41 @@ const headerName = matchesQuoted(
   'X-Header-Name',
 );
 
+const h2c = define<HTTPGetAction>(() =>
+  when(
+    ({ protocol }) => protocol === 'HTTP2',
+    when(
+      ({ scheme }) => scheme === 'HTTP',
+      { host: optional(invalid('must be empty when `protocol` is "HTTP2"')) },
+      { protocol: invalid('is only supported with HTTP (H2C)') },
+    ),
+  ),
+);
+
+const stopSignal = define<string, PodScope>(() =>
+  cases((_signal, _, { spec }) => (spec.os ? spec.os.name : 'none'), {
+    none: forbidden('may not be set for containers with empty `spec.os.name`'),
+    linux: oneOf(...(coreV1.types.Lifecycle?.fields.stopSignal?.enum ?? []).toSorted()),
+    windows: oneOf('SIGKILL', 'SIGTERM'),
+  }),
+);
+
 const handler = define<Pick<Probe, 'grpc'> & LifecycleHandler, PodScope>(() =>
   union({
     members: {
       exec: { command: required() },
-      httpGet: {
-        path: required(),
-        port: portNumberOrName,
-        scheme: orEmpty(oneOf('HTTP', 'HTTPS')),
-        httpHeaders: each({ name: at('../..', headerName) }),
-      },
+      httpGet: [
+        {
+          path: required(),
+          port: portNumberOrName,
+          scheme: orEmpty(oneOf('HTTP', 'HTTPS')),
+          httpHeaders: each({ name: at('../..', headerName) }),
+          protocol: oneOf('HTTP1', 'HTTP2'),
+        },
+        h2c,
+      ],
       tcpSocket: { port: portNumberOrName },
-      grpc: { port: portNumber },
+      grpc: { port: portNumber, mode: oneOf('Plaintext', 'TLS') },
       sleep: {
         seconds: at(
           '..',
@@ -72,7 +106,7 @@ const restartingProbe = define<Probe, PodScope>(() => [
 ]);
 
 export const probesAndHooks = define<Container, PodScope>(() => ({
-  lifecycle: { postStart: handler, preStop: handler },
+  lifecycle: { postStart: handler, preStop: handler, stopSignal },
   livenessProbe: restartingProbe,
   readinessProbe: [probe, { terminationGracePeriodSeconds: invalid('must not be set for readinessProbes') }],
   startupProbe: restartingProbe,

@@ -180,6 +180,7 @@ const source = define<Volume, PodScope>(() =>
           (size) => compareQuantities(size, '0') < 0,
           'SizeLimit field must be a valid resource quantity',
         ),
+        mode: between(0, 0o1777, 'must be a number between 0 and 01777 (octal), both inclusive'),
       },
       hostPath: sharedSources.hostPath,
       gitRepo: { repository: required(), directory: descendingPath },

@@ -8,7 +8,10 @@ import { timeToMs } from '../../../../kube/schema/scalars/time.ts';
 import { within } from '../../../../lib/async/hedge.ts';
 import { getOrCreate } from '../../../../lib/collections/get-or-create.ts';
 import { messageOf } from '../../../../lib/errors/message-of.ts';
+import { pemBlocks } from '../../../../lib/x509/pem-blocks.ts';
+import { pem } from '../../../../lib/x509/x509.ts';
 import { podDescription } from '../../container/pod.ts';
+import type { ReportWarning } from '../types.ts';
 import { requestCertificate } from './request.ts';
 import { SharedInformer } from './shared-informer.ts';
 
@@ -17,6 +20,7 @@ const ANSWER_TIMEOUT_MS = 5000;
 const RETRY_MS = 60_000;
 /** Spreads the renewals of pods that started together. */
 const JITTER_MS = 5 * 60_000;
+const OVERDUE_MS = 10 * 60_000;
 
 export interface Credential {
   /** PEM. */
@@ -42,6 +46,8 @@ interface Request {
 interface Slot {
   current?: Credential;
   request?: Request;
+  /** The reasons of the events about `current`, each of which is recorded once. */
+  reported?: Set<string>;
 }
 
 /**
@@ -52,15 +58,22 @@ export class PodCertificates {
   readonly #client: Client;
   readonly #dependencies: InformerDependencies;
   readonly #onChange: (podUid: string) => void;
+  readonly #warn: ReportWarning;
   /** By pod UID, then by source. */
   readonly #slots = new Map<string, Map<string, Slot>>();
   #requests: SharedInformer<PodCertificateRequest> | undefined;
 
   /** `onChange` is called when a signer answers a pod's request. */
-  constructor(client: Client, dependencies: InformerDependencies, onChange: (podUid: string) => void) {
+  constructor(
+    client: Client,
+    dependencies: InformerDependencies,
+    onChange: (podUid: string) => void,
+    warn: ReportWarning,
+  ) {
     this.#client = client;
     this.#dependencies = dependencies;
     this.#onChange = onChange;
+    this.#warn = warn;
   }
 
   /** `id` identifies the source within the pod. Rejects while there is no valid certificate. */
@@ -73,6 +86,10 @@ export class PodCertificates {
     try {
       return await this.#renew(pod, slot, source);
     } catch (error) {
+      if (current && clock.now() >= current.refreshAt + OVERDUE_MS)
+        this.#warnOnce(pod, slot, 'CertificateOverdueForRefresh', 'PodCertificate refresh overdue');
+      if (current && clock.now() >= current.notAfter)
+        this.#warnOnce(pod, slot, 'CertificateExpired', 'PodCertificate expired');
       if (!current || clock.now() >= current.notAfter) throw error;
       const isPending = slot.request && !slot.request.answer;
       const about = { pod: podDescription(pod), why: messageOf(error) };
@@ -90,6 +107,12 @@ export class PodCertificates {
     this.#requests?.stop();
   }
 
+  #warnOnce(pod: Pod, slot: Slot, reason: string, message: string): void {
+    slot.reported ??= new Set();
+    if (!slot.reported.has(reason)) this.#warn(pod, reason, message);
+    slot.reported.add(reason);
+  }
+
   async #renew(pod: Pod, slot: Slot, source: PodCertificateProjection): Promise<Credential> {
     const { clock, random = Math.random } = this.#dependencies;
     if (!slot.request || clock.now() >= slot.request.abandonAt) await this.#request(pod, slot, source);
@@ -100,14 +123,19 @@ export class PodCertificates {
         `credential bundle is not issued yet: no controller for the signer ${quote(source.signerName)} has answered PodCertificateRequest ${name}`,
       );
     const { certificateChain: chain, notAfter, beginRefreshAt } = answer.status;
-    if (!chain || !notAfter || !beginRefreshAt)
-      throw new Error(
-        `PodCertificateRequest ${name} is ${outcome.type}: reason=${quote(outcome.reason)} message=${quote(outcome.message)}`,
-      );
+    if (!chain || !notAfter || !beginRefreshAt) {
+      const message = `PodCertificateRequest ${name} is ${outcome.type}: reason=${quote(outcome.reason)} message=${quote(outcome.message)}`;
+      this.#warnOnce(pod, slot, outcome.type, message);
+      throw new Error(message);
+    }
     slot.request = undefined;
+    slot.reported = undefined;
     slot.current = {
       key,
-      chain,
+      // Some PEM readers fail on text between the blocks.
+      chain: pemBlocks(chain)
+        .map(({ bytes }) => pem('CERTIFICATE', bytes))
+        .join(''),
       notAfter: timeToMs(notAfter),
       refreshAt: timeToMs(beginRefreshAt) + random() * JITTER_MS,
     };

@@ -17,8 +17,10 @@ import {
 import { Informer } from '../../../../kube/client/informer.ts';
 import { FakeClock, settle } from '../../../../lib/async/clock.ts';
 import { silent as log } from '../../../../lib/log.ts';
+import { pemBlocks } from '../../../../lib/x509/pem-blocks.ts';
 import { ObjectCache } from '../object-cache.ts';
 import { type PayloadSources, projectedPayload } from '../payload.ts';
+import type { ReportWarning } from '../types.ts';
 import { ServiceAccountTokens } from '../util/tokens.ts';
 import { PodCertificates } from './pod-certificates.ts';
 import { TrustBundles } from './trust-bundles.ts';
@@ -30,6 +32,8 @@ let pod: Pod;
 let signer: Informer<PodCertificateRequest>;
 let answer: typeof denied;
 const onChange = vi.fn();
+const warn = vi.fn<ReportWarning>();
+const reasons = () => warn.mock.calls.map(([, reason]) => reason);
 
 beforeEach(async () => {
   clock = new FakeClock();
@@ -37,11 +41,12 @@ beforeEach(async () => {
   const { client } = server;
   const dependencies = { clock, log, random: () => 0 };
   onChange.mockClear();
+  warn.mockClear();
   sources = {
     objects: new ObjectCache(client, dependencies, onChange),
     tokens: new ServiceAccountTokens(client, clock, dependencies.random),
     trustBundles: new TrustBundles(client, dependencies, onChange),
-    certificates: new PodCertificates(client, dependencies, onChange),
+    certificates: new PodCertificates(client, dependencies, onChange, warn),
     allocatable: { cpu: '1', memory: '1Gi', ephemeralStorage: '1Gi' },
   };
   await client.resource(nodes).create('', { metadata: { name: 'n' } });
@@ -88,6 +93,28 @@ test.each(['ECDSAP256', 'ECDSAP521', 'ED25519'])('projects an %s key with its ce
   expect(refreshAt).toBe(clock.now() + HOUR);
 });
 
+test.each(['MLDSA44', 'MLDSA65', 'MLDSA87'])('projects an %s key as its seed', async (keyType) => {
+  const { text } = await identity(keyType);
+  const key = createPrivateKey(text('key'));
+  expect(key.asymmetricKeyType).toBe(keyType.replace('MLDSA', 'ml-dsa-'));
+  expect(new X509Certificate(text('chain')).checkPrivateKey(key)).toBe(true);
+  expect(pemBlocks(text('key')).map(({ bytes }) => bytes.length)).toEqual([54]);
+});
+
+test('leaves out text between the certificates of a chain', async () => {
+  answer = (request, now) => {
+    const { status, ...rest } = issued(request, now);
+    return { ...rest, status: { ...status, certificateChain: `# a comment\n${status?.certificateChain}trailer` } };
+  };
+  expect((await identity()).text('chain')).toMatch(/^-----BEGIN .*-----\n$/s);
+});
+
+test('closes a credential to others once a user owns it', async () => {
+  const sources = [{ clusterTrustBundle: { path: 'a', name: 'b', optional: true } }];
+  const modeOf = async (defaultUser?: number) => (await project({ defaultUser, sources })).payload.get('a')?.mode;
+  expect([await modeOf(), await modeOf(2)]).toEqual([0o644, 0o600]);
+});
+
 test('renews with a new key, and keeps the certificate until it expires if that is denied', async () => {
   const first = (await identity()).text('key');
   expect((await identity()).text('key')).toBe(first);
@@ -105,8 +132,13 @@ test('renews with a new key, and keeps the certificate until it expires if that 
   await settle();
   const kept = await identity();
   expect([kept.text('key'), kept.refreshAt]).toEqual([second, clock.now() + 60_000]);
+  expect(reasons()).toEqual(['Denied']);
+  await clock.advance(10 * 60_000);
+  await identity();
+  expect(reasons()).toEqual(['Denied', 'CertificateOverdueForRefresh']);
   await clock.advance(HOUR);
   await expect(identity()).rejects.toThrow(/PodCertificateRequest req-/);
+  expect(reasons()).toEqual(['Denied', 'CertificateOverdueForRefresh', 'CertificateExpired']);
 });
 
 test('reports a denial, and asks again only after the request has expired', async () => {

@@ -4,7 +4,8 @@ import { podcertificaterequests } from '../../../../kube/api/certificates/v1.gen
 import { nodes, type Pod, type PodCertificateProjection, serviceaccounts } from '../../../../kube/api/core/v1.gen.ts';
 import type { Client } from '../../../../kube/client/client.ts';
 import { quote } from '../../../../kube/schema/messages/quote.ts';
-import { encodeCertificateRequest } from '../../../../lib/x509/x509.ts';
+import { hasMlDsa, mlDsaPrivateKey } from '../../../../lib/x509/ml-dsa.ts';
+import { encodeCertificateRequest, pem } from '../../../../lib/x509/x509.ts';
 
 /** Asynchronous, because an RSA key takes seconds. */
 const generate = promisify(generateKeyPair);
@@ -14,6 +15,11 @@ function generateKey(keyType: string): Promise<KeyPairKeyObjectResult> {
   if (family === 'RSA') return generate('rsa', { modulusLength: Number(bits) });
   if (family === 'ECDSAP') return generate('ec', { namedCurve: `P-${bits}` });
   if (keyType === 'ED25519') return generate('ed25519');
+  if (keyType.startsWith('MLDSA') && !hasMlDsa())
+    throw new Error(`the key type ${keyType} needs Node.js 24.7 with OpenSSL 3.5; upgrade it, or use another type`);
+  if (keyType === 'MLDSA44') return generate('ml-dsa-44');
+  if (keyType === 'MLDSA65') return generate('ml-dsa-65');
+  if (keyType === 'MLDSA87') return generate('ml-dsa-87');
   throw new Error(`unknown key type ${quote(keyType)}`);
 }
 
@@ -50,5 +56,6 @@ export async function requestCertificate(
     },
   });
   // The API promises PKCS #8 for every key type.
-  return { name: metadata.name, key: keys.privateKey.export({ type: 'pkcs8', format: 'pem' }).toString() };
+  const key = mlDsaPrivateKey(keys.privateKey) ?? keys.privateKey.export({ type: 'pkcs8', format: 'der' });
+  return { name: metadata.name, key: pem('PRIVATE KEY', key) };
 }

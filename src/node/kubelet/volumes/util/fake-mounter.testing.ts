@@ -17,6 +17,9 @@ export function fakeMounter(): FakeMounter {
       points.push(target);
       log.push(`tmpfs ${size}`);
     },
+    async resizeTmpfs(_target, size) {
+      log.push(`resize ${size}`);
+    },
     async bind(source, target) {
       points.push(target);
       log.push(`bind ${await readlink(source)}`);

@@ -19,6 +19,8 @@ export interface Mounter {
   mountsBelow(dir: string): Promise<readonly string[]>;
   /** `size` in bytes. */
   tmpfs(target: string, size: number): Promise<void>;
+  /** Rejects if its files need more. */
+  resizeTmpfs(target: string, size: number): Promise<void>;
   bind(source: string, target: string): Promise<void>;
   /** A bind mount with options of its own, such as ro or noexec. */
   bindDirectory(source: string, target: string, options: readonly string[]): Promise<void>;
@@ -41,6 +43,8 @@ export const systemMounter: Mounter = {
     // Secrets must not reach a swap device. Kernels before 6.4 and user namespaces reject noswap.
     await mountTmpfs(target, [`size=${size},noswap`, `size=${size}`]);
   },
+  // mount(8) adds the mount's other options: some kernels reject a remount without its noswap.
+  resizeTmpfs: (target, size) => mount('-o', `remount,size=${size}`, '--', target),
   bind: (source, target) => mount('--bind', source, target),
   bindDirectory,
   async mount({ type, source, options }, target, signal) {
