@@ -2,12 +2,14 @@
  * The CEL environment for admission: object, oldObject, request, namespaceObject, params, variables and authorizer.
  * https://kubernetes.io/docs/reference/access-authn-authz/validating-admission-policy/
  */
+
 import type { Steps } from '../../lib/async/steps.ts';
+import { type Minor, newestMinor } from '../../lib/kubernetes-version.ts';
 import { declare } from './declarations/declare.ts';
 import type { Environment, ObjectType } from './declarations/environment.ts';
 import { objectOfTypes, objectType } from './declarations/object-types.ts';
 import { AUTHORIZER_TYPE, authorizerTypes } from './library/authorizer.ts';
-import { kubernetesEnvironment } from './library/kubernetes.ts';
+import { environmentIn } from './library/kubernetes.ts';
 import { type Compiled, compileUncachedInSteps, type Program } from './program.ts';
 import { type CelType, DYN, declaredTypeName, sameType, structType } from './values/types.ts';
 
@@ -79,13 +81,13 @@ export interface AdmissionScope {
 const VARIABLES = 'kubernetes.variables';
 const environments = new Map<string, Environment>();
 
-/** Cached for each of the eight scopes. */
-function environmentOf(scope: AdmissionScope): Environment {
-  const key = [scope.params, scope.authorizer, scope.patchTypes].map(Boolean).join();
+/** Cached for each of the eight scopes and each version. */
+function environmentOf(scope: AdmissionScope, minor: Minor): Environment {
+  const key = [minor, ...[scope.params, scope.authorizer, scope.patchTypes].map(Boolean)].join();
   const known = environments.get(key);
   if (known) return known;
   const resourceCheck = authorizerTypes.find(({ name }) => name.endsWith('.ResourceCheck')) ?? DYN;
-  const made = kubernetesEnvironment.extend({
+  const made = environmentIn(minor).extend({
     objects,
     variables: {
       object: DYN,
@@ -123,8 +125,11 @@ export type Condition = { readonly program: Program } | { readonly problem: stri
 export class AdmissionCompiler {
   readonly #variables = new Map<string, CelType>();
   readonly #composed: boolean;
+  readonly #minor: Minor;
 
-  constructor(composed: boolean) {
+  /** Stored expressions are compiled with the functions of the newest version. */
+  constructor(composed: boolean, minor = newestMinor) {
+    this.#minor = minor;
     this.#composed = composed;
   }
 
@@ -149,7 +154,7 @@ export class AdmissionCompiler {
   }
 
   #environment(scope: AdmissionScope): Environment {
-    const env = environmentOf(scope);
+    const env = environmentOf(scope, this.#minor);
     return this.#composed ? withVariables(env, this.#variables) : env;
   }
 }
@@ -170,7 +175,7 @@ export class TypeChecker {
   readonly #variables = new Map<string, CelType>();
 
   constructor({ object, params, resolve }: TypedScope) {
-    this.#env = kubernetesEnvironment.extend({
+    this.#env = environmentIn(newestMinor).extend({
       objects,
       resolve,
       variables: {

@@ -3,6 +3,7 @@
  * https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/#validation-rules
  */
 
+import { baselineMinor } from '../../lib/kubernetes-version.ts';
 import { type Structural, withTypeAndMetadata } from '../api/crd/structural.ts';
 import type { Estimate } from './cost/estimate.ts';
 import type { ObjectType } from './declarations/environment.ts';
@@ -31,6 +32,8 @@ export interface Declaration {
   readonly type: CelType;
   /** Maximum elements of a list or map, or bytes of a string. */
   readonly maxElements: number;
+  /** The lower bound that applies instead from 1.37. */
+  readonly maxElementsSince37?: number;
   /** The shortest JSON of a value, in bytes. */
   readonly minSize: number;
   /** For lists and maps. */
@@ -82,7 +85,7 @@ function declare(given: Structural, isRoot: boolean): Declaration | undefined {
       return container('list', element, schema.maxItems, most);
     }
     case 'object': {
-      if (!node.additional) return objectOf(node);
+      if (!node.additional) return node === given ? objectOf(node) : withBoundedNames(objectOf(node), given);
       const element = declarationOf(node.additional, node.additional.embedded);
       if (!element) return undefined;
       const most = Math.floor((MAX_REQUEST - 2) / (element.minSize + 6));
@@ -99,6 +102,22 @@ function declare(given: Structural, isRoot: boolean): Declaration | undefined {
     default:
       return undefined;
   }
+}
+
+const maxNameLengths = { name: 253, generateName: 252 };
+
+/** Bounds the names in the metadata that `withTypeAndMetadata` has added to `given`. */
+function withBoundedNames(root: Declaration, given: Structural): Declaration {
+  const metadata = root.fields?.get('metadata');
+  if (!root.fields || !metadata) return root;
+  const names = Object.entries(maxNameLengths).map(([name, most]): [string, Declaration] => {
+    const { maxLength = most } = given.properties.get('metadata')?.properties.get(name)?.schema ?? {};
+    return [
+      name,
+      { ...simple(STRING, MIN_STRING, MAX_TEXT), maxElementsSince37: Math.max(0, Math.min(most, maxLength)) * 4 },
+    ];
+  });
+  return { ...root, fields: new Map([...root.fields, ['metadata', { ...metadata, fields: new Map(names) }]]) };
 }
 
 const container = (
@@ -150,7 +169,7 @@ function stringOf(node: Structural): Declaration {
 }
 
 /** The size bound of the value at a path below `self`, if known. */
-export function sizeAt(root: Declaration, path: readonly string[]): Estimate | undefined {
+export function sizeAt(root: Declaration, path: readonly string[], minor = baselineMinor): Estimate | undefined {
   if (path.length === 0) return undefined;
   let at: Declaration | undefined = root;
   for (const step of path.slice(1)) {
@@ -159,7 +178,7 @@ export function sizeAt(root: Declaration, path: readonly string[]): Estimate | u
     else at = at.fields?.get(step);
     if (!at) return undefined;
   }
-  return { min: 0, max: at.maxElements };
+  return { min: 0, max: (minor >= 37 ? at.maxElementsSince37 : undefined) ?? at.maxElements };
 }
 
 /** The types for the rules at one schema node. Object types are named by their path from it. */

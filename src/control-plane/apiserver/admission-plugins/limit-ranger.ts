@@ -1,7 +1,8 @@
 import type { Container, LimitRange, PersistentVolumeClaim, Pod } from '../../../kube/api/core/v1.gen.ts';
 import { claimViolations, podViolations } from '../../../kube/api/helpers/limit-ranges.ts';
 import type { Mutable } from '../../../kube/api/machinery/resource.ts';
-import { type AdmissionReaders, admissionForbidden, mutableOf, objectOf } from '../admission/readers.ts';
+import { baselineMinor } from '../../../lib/kubernetes-version.ts';
+import { type AdmissionReaders, admissionForbidden, mutableOf, objectOf, oldObjectOf } from '../admission/readers.ts';
 import type { AdmissionPlugin } from '../interfaces/admission.ts';
 
 const annotation = 'kubernetes.io/limit-ranger';
@@ -10,7 +11,7 @@ const annotation = 'kubernetes.io/limit-ranger';
  * Applies the default requests and limits of the namespace's LimitRanges, and enforces their bounds.
  * https://kubernetes.io/docs/concepts/policy/limit-range/
  */
-export function limitRanger(readers: Pick<AdmissionReaders, 'limitRanges'>): AdmissionPlugin {
+export function limitRanger(readers: Pick<AdmissionReaders, 'limitRanges'>, minor = baselineMinor): AdmissionPlugin {
   return {
     name: 'LimitRanger',
     handles: (operation, group, resource, subresource) =>
@@ -29,11 +30,17 @@ export function limitRanger(readers: Pick<AdmissionReaders, 'limitRanges'>): Adm
     validate(request) {
       // An update must not be refused while finalizers are being removed.
       if (request.oldObject?.metadata.deletionTimestamp !== undefined) return;
+      // From 1.38, an amount that an update leaves as it is may be out of range.
+      const hasOld = minor >= 38 && request.oldObject !== undefined;
       for (const range of readers.limitRanges(request.target.namespace)) {
         const broken =
           request.target.resource.data.kind === 'Pod'
-            ? podViolations(range, objectOf<Pod>(request).spec)
-            : claimViolations(range, objectOf<PersistentVolumeClaim>(request));
+            ? podViolations(range, objectOf<Pod>(request).spec, hasOld ? oldObjectOf<Pod>(request).spec : undefined)
+            : claimViolations(
+                range,
+                objectOf<PersistentVolumeClaim>(request),
+                hasOld ? oldObjectOf<PersistentVolumeClaim>(request) : undefined,
+              );
         const once = [...new Set(broken)];
         if (once.length)
           throw admissionForbidden(request, once.length === 1 ? (once[0] ?? '') : `[${once.join(', ')}]`);

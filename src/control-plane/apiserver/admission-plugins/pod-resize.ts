@@ -1,8 +1,10 @@
 import type { Node, Pod } from '../../../kube/api/core/v1.gen.ts';
 import { podTotals, quantityOf, type ResourceList } from '../../../kube/api/helpers/pod-resources.ts';
 import { ApiError } from '../../../kube/api/machinery/errors.ts';
+import { deepEqual } from '../../../kube/schema/json/equal.ts';
 import { quote } from '../../../kube/schema/messages/quote.ts';
 import { compareQuantities, quantityMilliValue, quantityValue } from '../../../kube/schema/scalars/quantity.ts';
+import { baselineMinor } from '../../../lib/kubernetes-version.ts';
 import { admissionForbidden, objectOf, oldObjectOf } from '../admission/readers.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../interfaces/admission.ts';
 
@@ -10,7 +12,10 @@ import type { AdmissionPlugin, AdmissionRequest } from '../interfaces/admission.
  * Rejects a resize that exceeds the node's allocatable resources.
  * https://kubernetes.io/docs/tasks/configure-pod-container/resize-container-resources/
  */
-export function podResizeValidator(readers: { node(name: string): Node | undefined }): AdmissionPlugin {
+export function podResizeValidator(
+  readers: { node(name: string): Node | undefined },
+  minor = baselineMinor,
+): AdmissionPlugin {
   return {
     name: 'PodResizeValidator',
     handles: (operation, group, resource, subresource) =>
@@ -28,12 +33,16 @@ export function podResizeValidator(readers: { node(name: string): Node | undefin
           'UnsupportedPlatform',
           `pod resize is only supported on linux nodes, node ${quote(nodeName)} is ${quote(os)}`,
         );
+      if (minor >= 38 && deepEqual(requestsOf(pod), requestsOf(oldObjectOf<Pod>(request)))) return;
       const short = missing(podTotals(pod.spec, 'requests'), node.status?.allocatable ?? {});
       if (short.length > 0)
         throw because(request, 'NodeCapacity', `node didn't have enough allocatable resources: ${short.join('; ')}`);
     },
   };
 }
+
+const requestsOf = ({ spec }: Pod) =>
+  [spec, ...spec.containers, ...(spec.initContainers ?? [])].map(({ resources }) => resources?.requests);
 
 function missing(requests: ResourceList, allocatable: ResourceList): string[] {
   const short: string[] = [];

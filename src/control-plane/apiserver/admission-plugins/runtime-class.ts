@@ -2,6 +2,7 @@ import type { Pod } from '../../../kube/api/core/v1.gen.ts';
 import type { RuntimeClass } from '../../../kube/api/node/v1.gen.ts';
 import { isGiven } from '../../../kube/api/validation/constraints.ts';
 import { compareQuantities } from '../../../kube/schema/scalars/quantity.ts';
+import { baselineMinor } from '../../../lib/kubernetes-version.ts';
 import { type AdmissionReaders, admissionForbidden, mutableOf, objectOf } from '../admission/readers.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../interfaces/admission.ts';
 import { mergeTolerations } from './tolerations.ts';
@@ -10,10 +11,10 @@ import { mergeTolerations } from './tolerations.ts';
  * Applies a RuntimeClass's overhead and scheduling constraints to pods.
  * https://kubernetes.io/docs/concepts/containers/runtime-class/
  */
-export function runtimeClass(readers: Pick<AdmissionReaders, 'runtimeClass'>): AdmissionPlugin {
+export function runtimeClass(readers: Pick<AdmissionReaders, 'runtimeClass'>, minor = baselineMinor): AdmissionPlugin {
   const classOf = (request: AdmissionRequest): RuntimeClass | undefined => {
     const name = objectOf<Pod>(request).spec.runtimeClassName;
-    if (name === undefined) return undefined;
+    if (name === undefined || (name === '' && minor >= 38)) return undefined;
     const found = readers.runtimeClass(name);
     if (!found) throw admissionForbidden(request, `pod rejected: RuntimeClass "${name}" not found`);
     return found;
@@ -54,7 +55,7 @@ export function runtimeClass(readers: Pick<AdmissionReaders, 'runtimeClass'>): A
       const found = classOf(request);
       const { spec } = objectOf<Pod>(request);
       const { overhead = {} } = spec;
-      if (!isGiven(spec, 'overhead')) return;
+      if (minor >= 38 ? !spec.overhead : !isGiven(spec, 'overhead')) return;
       if (!found?.overhead?.podFixed)
         throw admissionForbidden(
           request,

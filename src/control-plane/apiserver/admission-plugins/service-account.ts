@@ -10,7 +10,16 @@ import { isMirror } from '../../../kube/api/machinery/annotations.ts';
 import { errors } from '../../../kube/api/machinery/errors.ts';
 import type { Mutable } from '../../../kube/api/machinery/resource.ts';
 import { deepFreeze } from '../../../kube/schema/json/freeze.ts';
-import { type AdmissionReaders, admissionForbidden, isTrue, mutableOf, objectOf } from '../admission/readers.ts';
+import { quote } from '../../../kube/schema/messages/quote.ts';
+import { baselineMinor } from '../../../lib/kubernetes-version.ts';
+import {
+  type AdmissionReaders,
+  admissionForbidden,
+  isTrue,
+  mutableOf,
+  objectOf,
+  oldObjectOf,
+} from '../admission/readers.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../interfaces/admission.ts';
 import { ENFORCE_MOUNTABLE_SECRETS } from '../strategies/core/config.ts';
 
@@ -30,6 +39,7 @@ export interface ServiceAccountPluginOptions {
 export function serviceAccount(
   readers: Pick<AdmissionReaders, 'serviceAccount' | 'fresh'>,
   options: ServiceAccountPluginOptions,
+  minor = baselineMinor,
 ): AdmissionPlugin {
   // Frozen, because all pods share it.
   const projected = deepFreeze({ sources: tokenSources(), defaultMode: 0o644 });
@@ -81,10 +91,10 @@ export function serviceAccount(
     const pod = objectOf<Pod>(request);
     if (!account) throw lookupError(request, pod.spec.serviceAccountName ?? '');
     if (!isTrue(account.metadata.annotations?.[ENFORCE_MOUNTABLE_SECRETS])) return;
+    const old = request.operation === 'UPDATE' ? oldObjectOf<Pod>(request) : undefined;
     const why =
-      request.operation === 'UPDATE'
-        ? limitEnvironment('ephemeral container', pod.spec.ephemeralContainers ?? [], account)
-        : limitSecrets(account, pod);
+      (minor >= 38 ? limitAllSecrets : limitSecrets)(account, pod, old) ??
+      (old ? undefined : limitPullSecrets(account, pod));
     if (why) throw admissionForbidden(request, why);
   }
 
@@ -147,16 +157,37 @@ function limitEnvironment(what: string, containers: readonly Reader[], account: 
   return undefined;
 }
 
-function limitSecrets(account: ServiceAccount, { spec }: Pod): string | undefined {
+/** From 1.38, every reference counts, such as that of a projected volume, except those that the stored pod has. */
+function limitAllSecrets(account: ServiceAccount, pod: Pod, old: Pod | undefined): string | undefined {
+  const allowed = new Set([...(account.secrets ?? []).map((ref) => ref.name), ...(old ? secretsOf(old) : [])]);
+  const refused = [...secretsOf(pod)].filter((name) => !allowed.has(name)).sort();
+  return refused.length === 0
+    ? undefined
+    : `pod references secrets [${refused.map(quote).join(' ')}] which are not allowed because service account ${account.metadata.name} does not reference them`;
+}
+
+function secretsOf(pod: Pod): ReadonlySet<string> {
+  const names = new Set<string>();
+  visitReferences({ ...pod, spec: { ...pod.spec, imagePullSecrets: [] } }, (resource, name) => {
+    if (resource === 'secrets' && name) names.add(name);
+  });
+  return names;
+}
+
+function limitSecrets(account: ServiceAccount, { spec }: Pod, old: Pod | undefined): string | undefined {
+  if (old) return limitEnvironment('ephemeral container', spec.ephemeralContainers ?? [], account);
   const mountable = new Set(account.secrets?.map((ref) => ref.name));
   for (const { secret } of spec.volumes ?? []) {
     if (secret && !mountable.has(secret.secretName ?? ''))
       return `volume with secret.secretName="${secret.secretName ?? ''}" is not allowed because service account ${account.metadata.name} does not reference that secret`;
   }
-  const read =
+  return (
     limitEnvironment('init container', spec.initContainers ?? [], account) ??
-    limitEnvironment('container', spec.containers, account);
-  if (read !== undefined) return read;
+    limitEnvironment('container', spec.containers, account)
+  );
+}
+
+function limitPullSecrets(account: ServiceAccount, { spec }: Pod): string | undefined {
   const pull = new Set(account.imagePullSecrets?.map((ref) => ref.name));
   const index = (spec.imagePullSecrets ?? []).findIndex((ref) => !pull.has(ref.name));
   if (index < 0) return undefined;

@@ -1,6 +1,7 @@
 import { groupResourceName } from '../../../kube/api/machinery/resource.ts';
 import type { ObjectMeta } from '../../../kube/api/meta/v1.gen.ts';
 import { type FieldError, fieldErrors, Path } from '../../../kube/schema/errors/field-error.ts';
+import type { Minor } from '../../../lib/kubernetes-version.ts';
 import type { ServedResource } from '../interfaces/core.ts';
 import { nameRuleOf, pathSegment } from './names.ts';
 import { finalizerNameProblem, validateMetadata, validateMetadataUpdate } from './object-meta.ts';
@@ -94,8 +95,8 @@ function rulesOf({ group, data, schema }: ServedResource, subresource = ''): Rul
 }
 
 /** Validates the metadata of a new object. */
-export function createdMetadataProblems(resource: ServedResource, meta: ObjectMeta): FieldError[] {
-  const found = validateMetadata(meta, resource.data.namespaced, nameRuleOf(resource));
+export function createdMetadataProblems(resource: ServedResource, meta: ObjectMeta, minor?: Minor): FieldError[] {
+  const found = validateMetadata(meta, resource.data.namespaced, nameRuleOf(resource), minor);
   if (rulesOf(resource).domains) found.push(...finalizerProblems(meta));
   return found;
 }
@@ -106,16 +107,17 @@ export function updatedMetadataProblems(
   subresource: string,
   meta: ObjectMeta,
   old: ObjectMeta,
+  minor?: Minor,
 ): FieldError[] {
-  const invalid = validateMetadata(meta, resource.data.namespaced, pathSegment);
-  const compared = validateMetadataUpdate(meta, old, invalid.length === 0);
+  const invalid = validateMetadata(meta, resource.data.namespaced, pathSegment, minor);
+  const compared = validateMetadataUpdate(meta, old, invalid.length === 0, minor);
   const found = [...invalid, ...compared];
   const { compares, domains, whole } = rulesOf(resource, subresource);
   if (compares) {
     found.push(...compared);
     if (domains) found.push(...finalizerProblems(meta));
   }
-  if (whole) found.push(...createdMetadataProblems(resource, meta));
+  if (whole) found.push(...createdMetadataProblems(resource, meta, minor));
   return found;
 }
 

@@ -7,6 +7,7 @@ import { type FieldError, fieldErrors, isFull, Path } from '../../../kube/schema
 import { deepEqual } from '../../../kube/schema/json/equal.ts';
 import { quote } from '../../../kube/schema/messages/quote.ts';
 import { contains } from '../../../lib/collections/lookup.ts';
+import { baselineMinor, type Minor } from '../../../lib/kubernetes-version.ts';
 import { managerProblems } from './manager-names.ts';
 import { type NameRule, namespaceName } from './names.ts';
 
@@ -62,7 +63,12 @@ export const metadataFields = [
 ] as const satisfies readonly (keyof ObjectMeta)[];
 
 /** Matches the messages and order of k8s.io/apimachinery's ValidateObjectMeta. */
-export function validateMetadata(meta: ObjectMeta, namespaced: boolean, rule: NameRule): FieldError[] {
+export function validateMetadata(
+  meta: ObjectMeta,
+  namespaced: boolean,
+  rule: NameRule,
+  minor = baselineMinor,
+): FieldError[] {
   const found: FieldError[] = [];
   if (meta.generateName) {
     for (const why of rule(meta.generateName, true)) {
@@ -84,7 +90,7 @@ export function validateMetadata(meta: ObjectMeta, namespaced: boolean, rule: Na
   }
   if (meta.labels) validateLabels(meta.labels, paths.labels, found);
   if (meta.annotations) validateAnnotations(meta.annotations, paths.annotations, found);
-  if (meta.ownerReferences) validateOwners(meta.ownerReferences, found);
+  if (meta.ownerReferences) validateOwners(meta.ownerReferences, minor, found);
   if (meta.finalizers) validateFinalizers(meta.finalizers, found);
   if (meta.managedFields) validateManagedFields(meta.managedFields, found);
   return found;
@@ -106,16 +112,22 @@ export function validateAnnotations(
   if (size > MAX_ANNOTATION_BYTES) found.push(fieldErrors.tooLong(path, MAX_ANNOTATION_BYTES));
 }
 
-function validateOwners(owners: readonly OwnerReference[], found: FieldError[]): void {
+function validateOwners(owners: readonly OwnerReference[], minor: Minor, found: FieldError[]): void {
   let controller = '';
-  const path = paths.ownerReferences;
-  for (const owner of owners) {
+  const empty = (path: Path, value: string) =>
+    minor >= 37
+      ? fieldErrors.required(path, 'must not be empty')
+      : fieldErrors.invalid(path, value, 'must not be empty');
+  for (const [i, owner] of owners.entries()) {
     if (isFull(found)) return;
-    if (!parseApiVersion(owner.apiVersion)?.version) {
-      found.push(fieldErrors.invalid(path.child('apiVersion'), owner.apiVersion, 'version must not be empty'));
+    const path = minor >= 37 ? paths.ownerReferences.index(i) : paths.ownerReferences;
+    if (minor >= 37 && !owner.apiVersion) found.push(empty(path.child('apiVersion'), ''));
+    else if (!parseApiVersion(owner.apiVersion)?.version) {
+      const why = minor >= 37 ? 'must be <group>/<version> or <version>' : 'version must not be empty';
+      found.push(fieldErrors.invalid(path.child('apiVersion'), owner.apiVersion, why));
     }
     for (const field of ['kind', 'name', 'uid'] as const) {
-      if (!owner[field]) found.push(fieldErrors.invalid(path.child(field), owner[field], 'must not be empty'));
+      if (!owner[field]) found.push(empty(path.child(field), owner[field]));
     }
     if (owner.apiVersion === 'v1' && owner.kind === 'Event') {
       found.push(fieldErrors.invalid(path, owner, '/v1, Kind=Event is disallowed from being an owner'));
@@ -168,7 +180,12 @@ function validateManagedFields(entries: NonNullable<ObjectMeta['managedFields']>
 }
 
 /** Validates a metadata update of any kind. `isValid` means that `validateMetadata` found no errors to repeat. */
-export function validateMetadataUpdate(meta: ObjectMeta, old: ObjectMeta, isValid: boolean): FieldError[] {
+export function validateMetadataUpdate(
+  meta: ObjectMeta,
+  old: ObjectMeta,
+  isValid: boolean,
+  minor = baselineMinor,
+): FieldError[] {
   const found: FieldError[] = [];
   if (old.deletionTimestamp) {
     const added = (meta.finalizers ?? []).filter((name) => !contains(old.finalizers, name)).sort();
@@ -202,7 +219,7 @@ export function validateMetadataUpdate(meta: ObjectMeta, old: ObjectMeta, isVali
   if (isValid) return found;
   if (meta.labels) validateLabels(meta.labels, paths.labels, found);
   if (meta.annotations) validateAnnotations(meta.annotations, paths.annotations, found);
-  if (meta.ownerReferences) validateOwners(meta.ownerReferences, found);
+  if (meta.ownerReferences) validateOwners(meta.ownerReferences, minor, found);
   if (meta.managedFields) validateManagedFields(meta.managedFields, found);
   return found;
 }

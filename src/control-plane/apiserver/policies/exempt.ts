@@ -18,6 +18,15 @@ const reviews: ReadonlySet<string> = new Set([
 
 export const isReview = (group: string, resource: string): boolean => reviews.has(`${resource}.${group}`);
 
+/** The reviews that a rule names without a wildcard. */
+export function reviewsAmong(groups: readonly string[], resources: readonly string[]): string[] {
+  if (groups.includes('*') || resources.includes('*')) return [];
+  return [...new Set(groups)]
+    .filter((group) => group === 'authentication.k8s.io' || group === 'authorization.k8s.io')
+    .flatMap((group) => [...new Set(resources)].map((resource) => `${resource}.${group}`))
+    .filter((name) => reviews.has(name));
+}
+
 /** Policies never apply to policy configuration, so that a bad one can be repaired, or to reviews. */
 const isExempt = (group: string, resource: string): boolean =>
   group === 'admissionregistration.k8s.io' ? configurations.has(resource) : isReview(group, resource);

@@ -7,12 +7,13 @@ import type { DeleteOptions, Status } from '../../../kube/api/meta/v1.gen.ts';
 import type { Eviction, PodDisruptionBudget } from '../../../kube/api/policy/v1.gen.ts';
 import { fieldErrors, Path } from '../../../kube/schema/errors/field-error.ts';
 import { formatTime } from '../../../kube/schema/scalars/time.ts';
+import { baselineMinor } from '../../../lib/kubernetes-version.ts';
 import type { Entry } from '../cache/entry.ts';
 import type { DeleteParameters } from '../interfaces/core.ts';
 import type { Resources } from '../resources/resource-table.ts';
 import { deleteObject } from './delete.ts';
 import { validateDeleteOptions } from './options.ts';
-import { success } from './pods.ts';
+import { successAt } from './pods.ts';
 import type { Registry } from './registry.ts';
 import { MODIFIED } from './update-checks.ts';
 import { groupResourceOf, type Write } from './write.ts';
@@ -59,8 +60,12 @@ export async function evictPod(
     const guardedOptions = replaces ? { ...options, preconditions: { ...options.preconditions, ...version } } : options;
     try {
       if (!marked) throw errors.conflict(groupResourceOf(target.resource), target.name, MODIFIED);
-      await deleteObject(registry, { ...deletion, target: { ...target, subresource: '' } }, guardedOptions);
-      return success;
+      const { stored } = await deleteObject(
+        registry,
+        { ...deletion, target: { ...target, subresource: '' } },
+        guardedOptions,
+      );
+      return successAt(write, stored);
     } catch (error) {
       if (!isConflict(error) || asked || race >= MAX_RACES) throw error;
     }
@@ -127,7 +132,7 @@ async function takeFromBudget(registry: Registry, resources: Resources, write: W
     const { currentHealthy = 0, desiredHealthy = 0 } = budget.status ?? {};
     const always = budget.spec?.unhealthyPodEvictionPolicy === 'AlwaysAllow';
     if (!isReady(pod) && (always || (currentHealthy >= desiredHealthy && desiredHealthy > 0))) return true;
-    const changed = decremented(budget, pod.metadata.name, registry.clock.now());
+    const changed = decremented(budget, pod.metadata.name, registry.clock.now(), storage.schema.minor);
     if (write.dryRun) return false;
     const target = { resource: storage, namespace, name: budget.metadata.name, subresource: 'status' };
     // Safe cast: an unconverted list holds cache entries.
@@ -149,7 +154,12 @@ function tooMany(message: string, retryAfterSeconds: number): ApiError {
   return new ApiError({ ...status, details: { ...details, causes: [{ reason: 'DisruptionBudget', message }] } });
 }
 
-function decremented(budget: PodDisruptionBudget, podName: string, now: number): Mutable<KubeObject> {
+function decremented(
+  budget: PodDisruptionBudget,
+  podName: string,
+  now: number,
+  minor = baselineMinor,
+): Mutable<KubeObject> {
   const { name, generation = 0 } = budget.metadata;
   const { observedGeneration = 0, disruptionsAllowed = 0 } = budget.status ?? {};
   const disrupted = budget.status?.disruptedPods ?? {};
@@ -157,10 +167,16 @@ function decremented(budget: PodDisruptionBudget, podName: string, now: number):
   if (observedGeneration < generation) {
     throw tooMany(`The disruption budget ${name} is still being processed by the server.`, 10);
   }
-  if (disruptionsAllowed < 0) throw errors.forbidden(gr, name, 'pdb disruptions allowed is negative');
+  const refusal = (why: string, cause = why): ApiError => {
+    const { status } = errors.forbidden(gr, name, why);
+    const message = `The disruption budget ${name} does not allow evicting pods currently: ${cause}`;
+    const causes = minor >= 37 && { causes: [{ reason: 'DisruptionBudget', message }] };
+    return new ApiError({ ...status, details: { ...status.details, ...causes } });
+  };
+  if (disruptionsAllowed < 0) throw refusal('pdb disruptions allowed is negative');
   if (Object.keys(disrupted).length > MAX_DISRUPTED) {
     const why = 'DisruptedPods map too big - too many evictions not confirmed by PDB controller';
-    throw errors.forbidden(gr, name, why);
+    throw refusal(why, 'too many pending evictions not confirmed by PDB controller');
   }
   if (disruptionsAllowed === 0) throw tooMany(`The disruption budget ${name} ${whyNone(budget)}`, 0);
   const changed = {

@@ -4,17 +4,23 @@ import { ApiError, errors } from '../../../kube/api/machinery/errors.ts';
 import { dns1123SubdomainProblems } from '../../../kube/api/machinery/names.ts';
 import type { KubeObject, Mutable } from '../../../kube/api/machinery/resource.ts';
 import type { Status } from '../../../kube/api/meta/v1.gen.ts';
+import { validate } from '../../../kube/api/validation/rules.ts';
+import { validateLabels } from '../../../kube/api/validation/values.ts';
 import { type FieldError, fieldErrors, Path } from '../../../kube/schema/errors/field-error.ts';
 import { quote } from '../../../kube/schema/messages/quote.ts';
 import { formatTime } from '../../../kube/schema/scalars/time.ts';
 import { baselineMinor, type Minor } from '../../../lib/kubernetes-version.ts';
+import type { Stored } from '../interfaces/core.ts';
+import { validateAnnotations } from '../metadata/object-meta.ts';
+import { annotationUpdate } from '../validation/pods/pod-annotations.ts';
 import type { Registry } from './registry.ts';
 import { MODIFIED } from './update-checks.ts';
 import { groupResourceOf, type Write } from './write.ts';
 
 const MAX_RACES = 100;
+const ANNOTATIONS = Path.of('metadata', 'annotations');
 
-export const success: Status & KubeObject = {
+const success: Status & KubeObject = {
   kind: 'Status',
   apiVersion: 'v1',
   // A Status has list metadata, which has no name.
@@ -23,10 +29,17 @@ export const success: Status & KubeObject = {
   code: 201,
 };
 
+/** The response to a Binding or an Eviction. From 1.38 it has the pod's resource version. */
+export const successAt = ({ storage }: Write, { revision }: Stored): Status & KubeObject =>
+  (storage.schema.minor ?? baselineMinor) >= 38
+    ? { ...success, metadata: { ...success.metadata, resourceVersion: String(revision) } }
+    : success;
+
 /** POST pods/NAME/binding: assigns a pod to a node. */
 export async function bindPod(registry: Registry, write: Write, binding: Binding): Promise<Status & KubeObject> {
   const { target, storage } = write;
-  const found = problems(binding, storage.schema.minor);
+  const { minor = baselineMinor } = storage.schema;
+  const found = problems(binding, minor);
   if (found.length > 0) throw unclassified(found);
   let old = await registry.reader.get(storage, target.namespace, target.name);
   for (let race = 0; race < MAX_RACES; race++) {
@@ -54,9 +67,10 @@ export async function bindPod(registry: Registry, write: Write, binding: Binding
     if (pod.spec?.schedulingGates?.length) {
       throw conflict(`pod ${pod.metadata.name} has non-empty .spec.schedulingGates`);
     }
+    if (minor >= 37) checkAnnotations(pod, binding);
     const bound = boundPod(pod, binding, registry.gates, registry.clock.now());
     const stored = await registry.overwrite(write, old, bound);
-    if (!('conflict' in stored)) return success;
+    if (!('conflict' in stored)) return successAt(write, stored);
     old = stored.conflict;
   }
   throw errors.conflict({ group: '', resource: 'pods/binding' }, target.name, MODIFIED);
@@ -69,18 +83,32 @@ function unclassified(found: readonly FieldError[]): ApiError {
   return new ApiError({ kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Failure', message, code: 500 });
 }
 
-function problems(binding: Binding, minor: Minor = baselineMinor): FieldError[] {
+function problems(binding: Binding, minor: Minor): FieldError[] {
   const { kind, name } = binding.target;
   const found: FieldError[] = [];
   if (kind && kind !== 'Node') {
     found.push(fieldErrors.notSupported(Path.of('target', 'kind'), kind, ['Node', '<empty>']));
   }
   if (!name) found.push(fieldErrors.required(Path.of('target', 'name')));
-  else if (minor >= 37)
+  else if (minor >= 37 && (!kind || kind === 'Node'))
     found.push(
       ...dns1123SubdomainProblems(name).map((why) => fieldErrors.invalid(Path.of('target', 'name'), name, why)),
     );
+  if (minor >= 37) {
+    validateAnnotations(binding.metadata.annotations ?? {}, ANNOTATIONS, found);
+    validateLabels(binding.metadata.labels ?? {}, Path.of('metadata', 'labels'), found);
+  }
   return found;
+}
+
+/** The pod gets a Binding's annotations, so they must be valid as an update of the pod. */
+function checkAnnotations(old: Pod, { metadata }: Binding): void {
+  if (!metadata.annotations) return;
+  const annotations = { ...old.metadata.annotations, ...metadata.annotations };
+  const object = { ...old, metadata: { ...old.metadata, annotations } };
+  const found = validate(annotationUpdate, object, { object, old });
+  validateAnnotations(annotations, ANNOTATIONS, found);
+  if (found.length > 0) throw errors.invalid({ group: '', kind: 'Binding' }, '', found);
 }
 
 function boundPod(pod: Pod, binding: Binding, gates: FeatureGates, now: number): Mutable<KubeObject> {

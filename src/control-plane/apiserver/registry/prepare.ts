@@ -16,6 +16,7 @@ import {
   updatedMetadataProblems,
 } from '../metadata/metadata-rules.ts';
 import { canonicalMetadata } from '../metadata/object-meta.ts';
+import { errorsOfVersion } from '../validation/later-versions.ts';
 import { defaultPrepareForCreate, defaultPrepareForUpdate, subresourceStrategy } from './defaults.ts';
 import { dropGatedFields } from './drop-gated.ts';
 import type { Write } from './write.ts';
@@ -45,8 +46,9 @@ export function prepareCreate(
   if (strategy.prepareForCreate) strategy.prepareForCreate(object, context);
   else defaultPrepareForCreate(storage, object);
   object.metadata = canonicalMetadata(object.metadata);
-  const ofMetadata = createdMetadataProblems(write.target.resource, object.metadata);
-  const conclude = (found: readonly FieldError[]): Promise<void> | void => {
+  const ofMetadata = createdMetadataProblems(write.target.resource, object.metadata, context.minor);
+  const conclude = (as36: readonly FieldError[]): Promise<void> | void => {
+    const found = errorsOfVersion(as36, storage, { object, old: undefined }, context.minor);
     if (ofMetadata.length + found.length > 0)
       throw invalidObject(write, object.metadata.name, orderedOnCreate(write.target.resource, ofMetadata, found));
     return warn(strategy.warnings?.(object, undefined, context.minor), context);
@@ -83,8 +85,9 @@ export function prepareUpdate(
   if (deepEqual(meta.ownerReferences, ownerReferences)) Object.assign(meta, { ownerReferences });
   object.metadata = canonicalMetadata(meta);
   const { validateUpdate, warnings } = sub ?? strategy;
-  const ofMetadata = updatedMetadataProblems(resource, subresource, object.metadata, old.metadata);
-  const conclude = (found: readonly FieldError[]): Promise<void> | void => {
+  const ofMetadata = updatedMetadataProblems(resource, subresource, object.metadata, old.metadata, context.minor);
+  const conclude = (as36: readonly FieldError[]): Promise<void> | void => {
+    const found = errorsOfVersion(as36, storage, { object, old }, context.minor);
     if (ofMetadata.length + found.length > 0)
       throw invalidObject(write, object.metadata.name, orderedOnUpdate(storage, subresource, ofMetadata, found));
     return warn(warnings?.(object, old, context.minor), context);

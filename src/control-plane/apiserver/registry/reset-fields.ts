@@ -19,6 +19,7 @@ const metadataAndSpec = fields(['metadata', 'spec']);
 /** Kinds whose status subresource also resets metadata. */
 const keepingMetadata: ReadonlySet<string> = new Set([
   'apiservices.apiregistration.k8s.io',
+  'csinodes.storage.k8s.io',
   'devicetaintrules.resource.k8s.io',
   'flowschemas.flowcontrol.apiserver.k8s.io',
   'podgroups.scheduling.k8s.io',

@@ -47,7 +47,11 @@ export async function updateScale(
       }
       if (target.resource.custom) checkScaled(asScale(object), paths);
       else {
-        validateScale(asScale(object), { ...object.metadata, namespace: target.namespace });
+        validateScale(
+          asScale(object),
+          { ...object.metadata, namespace: target.namespace },
+          target.resource.schema.minor,
+        );
         checkUid(target, object.metadata.uid, parent.metadata.uid);
       }
       return withScale(parent, asScale(object), paths);

@@ -7,6 +7,7 @@ import { model } from '../../../kube/api/model.ts';
 import { fieldErrors, Path } from '../../../kube/schema/errors/field-error.ts';
 import { isJsonObject, type JsonObject } from '../../../kube/schema/json/json.ts';
 import { quote } from '../../../kube/schema/messages/quote.ts';
+import type { Minor } from '../../../lib/kubernetes-version.ts';
 import type { ScalePaths } from '../interfaces/core.ts';
 import { subdomainName } from '../metadata/names.ts';
 import { validateMetadata } from '../metadata/object-meta.ts';
@@ -82,9 +83,9 @@ export function trackScale(
 export const asScale = (object: KubeObject): Scale => object as unknown as Scale;
 
 /** Throws Invalid for negative replicas or invalid metadata. */
-export function validateScale(scale: Scale, metadata: KubeObject['metadata']): void {
+export function validateScale(scale: Scale, metadata: KubeObject['metadata'], minor?: Minor): void {
   const replicas = scale.spec?.replicas ?? 0;
-  const found = validateMetadata(metadata, true, subdomainName);
+  const found = validateMetadata(metadata, true, subdomainName, minor);
   if (replicas < 0)
     found.push(fieldErrors.invalid(Path.of('spec', 'replicas'), replicas, 'must be greater than or equal to 0'));
   if (found.length > 0) throw errors.invalid({ group: 'autoscaling', kind: 'Scale' }, metadata.name, found);

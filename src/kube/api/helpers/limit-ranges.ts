@@ -1,13 +1,17 @@
+import { deepEqual } from '../../schema/json/equal.ts';
 import { canonicalQuantity, quantityMilliValue, quantityValue } from '../../schema/scalars/quantity.ts';
 import type { LimitRange, LimitRangeItem, PersistentVolumeClaim, PodSpec } from '../core/v1.gen.ts';
 import { containerTotals, quantityOf, type ResourceList } from './pod-resources.ts';
 
-/** The bounds that a pod breaks. It must have its defaults already. */
-export const podViolations = (range: LimitRange, spec: PodSpec): Iterable<string> =>
-  violations(range, podSubjects(spec));
+/** The bounds that a pod breaks. It must have its defaults already. Amounts that `old` has too are not checked. */
+export const podViolations = (range: LimitRange, spec: PodSpec, old?: PodSpec): Iterable<string> =>
+  violations(range, podSubjects(spec), old && podSubjects(old));
 
-export const claimViolations = (range: LimitRange, claim: PersistentVolumeClaim): Iterable<string> =>
-  violations(range, claimSubjects(claim));
+export const claimViolations = (
+  range: LimitRange,
+  claim: PersistentVolumeClaim,
+  old?: PersistentVolumeClaim,
+): Iterable<string> => violations(range, claimSubjects(claim), old && claimSubjects(old));
 
 /** The resources of a pod, container or claim that a LimitRange item applies to. */
 interface Subject {
@@ -45,18 +49,22 @@ function wholePod(spec: PodSpec, kind: 'requests' | 'limits'): ResourceList {
 }
 
 /** Checks each bound of the range against each subject that it applies to. */
-function* violations(range: LimitRange, subjects: Subjects): Iterable<string> {
+function* violations(range: LimitRange, subjects: Subjects, oldSubjects?: Subjects): Iterable<string> {
   for (const item of range.spec.limits ?? []) {
-    for (const subject of subjects(item.type)) {
+    const before = oldSubjects?.(item.type);
+    for (const [i, subject] of subjects(item.type).entries()) {
       for (const { field, title, violation } of boundKinds) {
         for (const [name, bound] of Object.entries(item[field] ?? {})) {
-          const why = violation(subject, name, bound);
+          const why = !isUnchanged(subject, before?.[i], name) && violation(subject, name, bound);
           if (why) yield `${title(name)} per ${item.type} is ${show(bound)}${why}`;
         }
       }
     }
   }
 }
+
+const isUnchanged = (subject: Subject, old: Subject | undefined, resource: string): boolean =>
+  old !== undefined && deepEqual(valuesOf(subject, resource), valuesOf(old, resource));
 
 interface BoundKind {
   readonly field: keyof Pick<LimitRangeItem, 'min' | 'max' | 'maxLimitRequestRatio'>;

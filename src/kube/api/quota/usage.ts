@@ -1,3 +1,4 @@
+import { baselineMinor } from '../../../lib/kubernetes-version.ts';
 import {
   canonicalQuantity,
   compareQuantities,
@@ -175,14 +176,16 @@ export function quotaCounts(spec: ResourceQuotaSpec, resource: GroupResource, ob
 const mustBeExplicit = ['cpu', 'limits.cpu', 'limits.memory', 'memory', 'requests.cpu', 'requests.memory'];
 
 /** "must specify cpu for: a,b; ..." if containers omit a resource that the quota limits; otherwise undefined. */
-export function missingRequests({ spec }: Pod, hard: ResourceList): string | undefined {
-  if (spec.resources?.requests || spec.resources?.limits) return undefined;
+export function missingRequests({ spec }: Pod, hard: ResourceList, minor = baselineMinor): string | undefined {
+  // From 1.38, pod-level resources stand in only for the amounts that they name.
+  if (minor < 38 && (spec.resources?.requests || spec.resources?.limits)) return undefined;
   const containers: readonly Container[] = [...spec.containers, ...(spec.initContainers ?? [])];
   const problems = mustBeExplicit
     .filter((name) => Object.hasOwn(hard, name))
     .flatMap((name) => {
       const [kind = '', resource = kind] = name.split('.');
       const list = kind === 'limits' ? 'limits' : 'requests';
+      if (spec.resources?.[list]?.[resource] !== undefined) return [];
       const silent = containers.filter(({ resources }) => resources?.[list]?.[resource] === undefined);
       return silent.length ? [`${name} for: ${[...new Set(silent.map((c) => c.name))].sort().join(',')}`] : [];
     });

@@ -28,11 +28,15 @@ export const storageV1: GroupVersionData = {
       kind: 'CSINode',
       namespaced: false,
       verbs: ['create', 'delete', 'deletecollection', 'get', 'list', 'patch', 'update', 'watch'],
+      subresources: {
+        status: { kind: 'CSINode', verbs: ['get', 'patch', 'update'] },
+      },
       columns: [
         ['Name', 'string', 'name', 0],
         ['Drivers', 'integer', '', 0],
         ['Age', 'string', '', 0],
       ],
+      before: [[37, { subresources: undefined }]],
     },
     {
       resource: 'csistoragecapacities',

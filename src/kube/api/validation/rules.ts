@@ -5,6 +5,7 @@
 
 import { atOnce, type Steps } from '../../../lib/async/steps.ts';
 import { runSteps } from '../../../lib/async/time-slices.ts';
+import type { Minor } from '../../../lib/kubernetes-version.ts';
 import { type FieldError, isFull, Path } from '../../schema/errors/field-error.ts';
 import { Cursor } from './cursor.ts';
 import { type FieldOf, LazyRule, type OnValue, type Row, Rule, sequence, table } from './rule.ts';
@@ -79,6 +80,8 @@ export function* validateInSteps<T, C>(
 export interface Write<T> {
   readonly object: T;
   readonly old: T | undefined;
+  /** The cluster's version, for validators that are given it. */
+  readonly minor?: Minor | undefined;
 }
 
 export interface Update<T> extends Write<T> {
@@ -100,9 +103,9 @@ export function validator<T>(build: Build<T, Write<T>, undefined>): (object: T) 
 /** Like `writeValidator`, for rules that defer work: it yields to the event loop if that takes long. */
 export function pacedValidator<T>(
   build: Build<T, Write<T>, undefined>,
-): (object: T, old?: T) => FieldError[] | Promise<FieldError[]> {
+): (object: T, old?: T, version?: Pick<Write<T>, 'minor'>) => FieldError[] | Promise<FieldError[]> {
   const rule = define<T, Write<T>, undefined>(build);
-  return (object, old) => validatePaced(rule, object, { object, old });
+  return (object, old, version) => validatePaced(rule, object, { object, old, minor: version?.minor });
 }
 
 export function pacedUpdateValidator<T>(

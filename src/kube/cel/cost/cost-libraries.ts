@@ -1,4 +1,5 @@
 /** Cost estimates for Kubernetes' libraries and cel-go's list and set extensions. */
+import type { Minor } from '../../../lib/kubernetes-version.ts';
 import { add, type CostNode, type Estimate, fixed, MAX_ESTIMATE, multiply, scale, union } from './estimate.ts';
 
 const TRAVERSAL = 0.1;
@@ -14,7 +15,7 @@ interface CallEstimate {
   readonly size?: Estimate;
 }
 type SizeOf = (node: CostNode) => Estimate;
-type Args = { target: CostNode | undefined; args: readonly CostNode[]; overload: string; size: SizeOf };
+type Args = { target: CostNode | undefined; args: readonly CostNode[]; overload: string; size: SizeOf; minor: Minor };
 type Rule = (call: Args) => CallEstimate | undefined;
 
 const unit: Rule = () => ({ cost: fixed(1) });
@@ -22,6 +23,14 @@ const scanned = (sz: Estimate): CallEstimate => ({ cost: scale(sz, TRAVERSAL), s
 
 const scanArgument: Rule = ({ args: [text], size }) => text && { cost: scale(size(text), TRAVERSAL) };
 const scanTarget: Rule = ({ target, size }) => target && scanned(size(target));
+
+/** From 1.38, the size of a URL bounds that of its parts. */
+const urlPart =
+  (growth: number): Rule =>
+  ({ target, size, minor }) => ({
+    cost: fixed(1),
+    ...(target && minor >= 38 && { size: multiply(size(target), { min: 1, max: growth }) }),
+  });
 
 /** A cost node for a list's elements. */
 function elementOf(list: CostNode): CostNode | undefined {
@@ -122,6 +131,7 @@ const byFunction = new Map<string, Rule>([
   ...each('serviceAccount path group resource subresource namespace name allowed reason error errored', unit),
   ...each('fieldSelector labelSelector', selector),
   ...each('isSorted sum max min indexOf lastIndexOf', walk),
+  ['includes', (call) => (call.target && !elementOf(call.target) ? { cost: call.size(call.target) } : walk(call))],
   ...each('url jsonpatch.escapeKey', ({ args: [text], size }) => text && scanned(size(text))),
   ...each('lowerAscii upperAscii substring trim', scanTarget),
   ['replace', replace],
@@ -133,7 +143,9 @@ const byFunction = new Map<string, Rule>([
   ['ip.isCanonical', ({ args: [text], size }) => text && { cost: scale(size(text), 2 * TRAVERSAL) }],
   ...each('masked prefixLength family isUnspecified isLoopback isLinkLocalMulticast isLinkLocalUnicast', unit),
   ...each('isGlobalUnicast format.named sign asInteger isInteger asApproximateFloat isGreaterThan isLessThan', unit),
-  ...each('compareTo add sub major minor patch getScheme getHostname getHost getPort getEscapedPath getQuery', unit),
+  ...each('compareTo add sub major minor patch', unit),
+  ...each('getScheme getHostname getHost getPort getQuery', urlPart(1)),
+  ['getEscapedPath', urlPart(3)],
   ['containsIP', contains(false)],
   ['containsCIDR', contains(true)],
   [
@@ -190,8 +202,9 @@ export function estimateLibraryCall(
   target: CostNode | undefined,
   args: readonly CostNode[],
   size: SizeOf,
+  minor: Minor,
 ): CallEstimate | undefined {
-  const call = { target, args, overload, size };
+  const call = { target, args, overload, size, minor };
   if (target && name === 'sort') return sorted(overload, target, size);
   if (name === '@sortByAssociatedKeys' && args[0]) return sorted(overload, args[0], size);
   return byOverload.get(overload)?.(call) ?? byFunction.get(name)?.(call);

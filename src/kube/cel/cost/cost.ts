@@ -4,6 +4,7 @@
  * https://kubernetes.io/docs/reference/using-api/cel/#estimated-cost-limits
  */
 
+import { baselineMinor, type Minor } from '../../../lib/kubernetes-version.ts';
 import type { CheckedAst } from '../checker/checked-ast.ts';
 import type { CallExpr, ComprehensionExpr, Expr } from '../syntax/ast.ts';
 import { type CelType, DYN, type TypeKind, unwrapOptional } from '../values/types.ts';
@@ -18,6 +19,7 @@ const MAP_COST = fixed(30);
 const STRUCT_COST = fixed(40);
 
 export interface CostSizes {
+  readonly minor?: Minor;
   /**
    * The size of the value at a path such as `['self', 'items', '@items', 'name']`, if it is bounded. Steps are field
    * names, `@items` and `@indices` of lists, and `@keys` and `@values` of maps.
@@ -112,7 +114,8 @@ function callBounds(call: CallExpr, scope: Scope): Bounds {
   // With a dyn operand, any of several overloads may run.
   const outcomes = reference.overloads.map(
     (overload): Bounds =>
-      estimateLibraryCall(name, overload, receiver, args, sizeOf) ?? estimateOperator(overload, operands),
+      estimateLibraryCall(name, overload, receiver, args, sizeOf, scope.sizes.minor ?? baselineMinor) ??
+      estimateOperator(overload, operands),
   );
   const own = outcomes.reduce((a, b) => ({
     cost: union(a.cost, b.cost),

@@ -56,7 +56,7 @@ const byFunction = new Map<string, Cost>([
   ['check', () => 350_000],
   ...each('serviceAccount path group resource subresource namespace name allowed reason error errored', unit),
   ...each('fieldSelector labelSelector', selector),
-  ...each('isSorted sum max min indexOf lastIndexOf', walk),
+  ...each('isSorted sum max min indexOf lastIndexOf includes', walk),
   ...each('url lowerAscii upperAscii substring trim jsonpatch.escapeKey cidr isIP isCIDR', scan),
   ...each('quantity isQuantity semver isSemver', scan),
   ...each('replace split ip.isCanonical', scanTwice),

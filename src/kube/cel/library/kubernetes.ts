@@ -3,6 +3,7 @@
  * https://kubernetes.io/docs/reference/using-api/cel/#cel-options-language-features-and-libraries
  */
 
+import type { Minor } from '../../../lib/kubernetes-version.ts';
 import { Environment } from '../declarations/environment.ts';
 import { listMacros, optionalMacros, standardMacros, twoVariableMacros } from '../syntax/macros.ts';
 import {
@@ -23,7 +24,7 @@ import {
   UINT,
 } from '../values/types.ts';
 import { authorizerFunctions, authorizerTypes } from './authorizer.ts';
-import { listFunctions, optionalFunctions } from './lists.ts';
+import { includesFunction, listFunctions, optionalFunctions } from './lists.ts';
 import { FORMAT_TYPE, formatFunctions } from './named-formats.ts';
 import { CIDR_TYPE, IP_TYPE, networkFunctions, URL_TYPE } from './network.ts';
 import { numberFunctions, QUANTITY_TYPE, SEMVER_TYPE } from './numbers.ts';
@@ -52,3 +53,8 @@ export const kubernetesEnvironment: Environment = new Environment({
   },
   macros: [...standardMacros, ...optionalMacros, ...twoVariableMacros, ...listMacros],
 });
+
+const since38 = kubernetesEnvironment.extend({ functions: [includesFunction] });
+
+/** What a new expression may use. Kubernetes allows a function one version after it adds it, so that a downgrade works. */
+export const environmentIn = (minor: Minor): Environment => (minor >= 38 ? since38 : kubernetesEnvironment);

@@ -133,6 +133,12 @@ const full = (type: string) =>
   type === 'duration' ? 'google.protobuf.Duration' : type === 'timestamp' ? 'google.protobuf.Timestamp' : type;
 const each = <T>(make: (type: string) => readonly [string, T]) => Object.fromEntries(comparable.map(make));
 
+/** A value that is no list includes only itself. */
+export const includesFunction: FunctionDeclaration = declare('includes', {
+  'list_includes_dyn_dyn dyn.(dyn) bool': (target: Value, wanted: Value) =>
+    target instanceof CelList ? indexOf(target, wanted) !== -1 : equal(target, wanted),
+});
+
 export const listFunctions: readonly FunctionDeclaration[] = [
   declare(
     'isSorted',

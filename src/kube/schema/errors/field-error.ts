@@ -157,6 +157,8 @@ export const fieldErrors = {
       omitValue,
       max < 0 ? 'value is too long' : `may not be more than ${max} ${max === 1 ? 'byte' : 'bytes'}`,
     ),
+  tooShort: (path: Path, min: number) =>
+    make('FieldValueTooShort', path, omitValue, `must be at least ${min} ${min === 1 ? 'character' : 'characters'}`),
   tooMany: (path: Path, actual: number, max: number) => {
     const detail = max < 0 ? 'has too many items' : `must have at most ${max} ${max === 1 ? 'item' : 'items'}`;
     return make('FieldValueTooMany', path, actual < 0 ? omitValue : actual, detail);

@@ -77,7 +77,9 @@ export function charge(request: AdmissionRequest, quota: ResourceQuota): Resourc
   if (limits.length === 0) return undefined;
   const { name } = quota.metadata;
   const { hard = {}, used = {} } = quota.status ?? {};
-  const unspecified = isPod(groupResourceOf(request)) && missingRequests(objectOf<Pod>(request), hard);
+  const unspecified =
+    isPod(groupResourceOf(request)) &&
+    missingRequests(objectOf<Pod>(request), hard, request.target.resource.schema.minor);
   if (unspecified) throw admissionForbidden(request, `failed quota: ${name}: ${unspecified}`);
   if (limits.some((limit) => quantityOf(used, limit) === undefined))
     throw admissionForbidden(request, `status unknown for quota: ${name}, resources: ${limits.join(',')}`);

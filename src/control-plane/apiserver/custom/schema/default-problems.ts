@@ -9,6 +9,7 @@ import { aggregate, type FieldError, fieldErrors, type Path } from '../../../../
 import { isJsonObject, type JsonObject } from '../../../../kube/schema/json/json.ts';
 import { sorted } from '../../../../kube/schema/json/sorted-keys.ts';
 import { atOnce } from '../../../../lib/async/steps.ts';
+import type { Minor } from '../../../../lib/kubernetes-version.ts';
 import { evaluateNow } from './evaluate.ts';
 import { CoerceError, coerceEmbedded, coerceMetadata, embeddedProblems } from './object-meta.ts';
 import { pruneObject, pruneValue } from './pruning.ts';
@@ -22,6 +23,7 @@ type Surround = (value: unknown) => unknown;
 interface Options {
   /** Defaults may have no fields that would be pruned. */
   readonly pruned: boolean;
+  readonly minor?: Minor;
 }
 
 /** Validates all defaults of a structural schema. */
@@ -84,7 +86,7 @@ function checkWithinMetadata(node: Structural, object: JsonObject, at: Path, fou
   else checkValue(node, at, found);
 }
 
-function checkDefault(node: Structural, at: Path, { pruned }: Options, found: FieldError[]): void {
+function checkDefault(node: Structural, at: Path, { pruned, minor }: Options, found: FieldError[]): void {
   const value = node.default;
   if (pruned) {
     const kept = node.embedded && isJsonObject(value) ? pruneObject(value, node) : pruneValue(value, node);
@@ -99,18 +101,18 @@ function checkDefault(node: Structural, at: Path, { pruned }: Options, found: Fi
   }
   const problems = isJsonObject(value) ? embeddedProblems(value, node) : [];
   if (problems.length > 0) found.push(...problems.map((problem) => ({ ...problem, field: join(at, problem.field) })));
-  else checkValue(node, at, found);
+  else checkValue(node, at, found, minor);
 }
 
 const join = (path: Path, field: string): string => (field === '<nil>' ? path.toString() : `${path}.${field}`);
 
 /** Validates the default, then evaluates its rules both as an unchanged value and as a new one. */
-function checkValue(node: Structural, at: Path, found: FieldError[]): void {
+function checkValue(node: Structural, at: Path, found: FieldError[], minor?: Minor): void {
   const outcome = new ValidationResult();
   const steps = compileCheck(node.schema)(node.default, '', outcome, undefined);
   if (steps) atOnce(steps);
   if (outcome.problems.length > 0) {
-    found.push(...outcome.problems.map((problem) => problem.at(at)));
+    found.push(...outcome.problems.map((problem) => problem.at(at, minor)));
     return;
   }
   const tree = ruleTree(node, node.embedded);

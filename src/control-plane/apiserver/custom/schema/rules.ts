@@ -8,10 +8,11 @@ import type { Structural } from '../../../../kube/api/crd/structural.ts';
 import { estimateCost } from '../../../../kube/cel/cost/cost.ts';
 import { type Declaration, declarationOf, ScopeTypes, sizeAt } from '../../../../kube/cel/crd-declarations.ts';
 import type { Environment } from '../../../../kube/cel/declarations/environment.ts';
-import { kubernetesEnvironment } from '../../../../kube/cel/library/kubernetes.ts';
+import { environmentIn } from '../../../../kube/cel/library/kubernetes.ts';
 import { compileUncachedInSteps, type Program } from '../../../../kube/cel/program.ts';
 import { BOOL, optionalOf, STRING, sameType } from '../../../../kube/cel/values/types.ts';
 import { atOnce, type Steps } from '../../../../lib/async/steps.ts';
+import { type Minor, newestMinor } from '../../../../lib/kubernetes-version.ts';
 import { fieldPath } from './field-path.ts';
 
 /** A compiled rule, or its compile error. */
@@ -32,17 +33,19 @@ export interface CompiledRule {
 }
 
 /** Compiles the rules of one node, whose CEL declaration is `declared`. */
-export function* compileRules(node: Structural, declared: Declaration): Steps<CompiledRule[]> {
+export function* compileRules(node: Structural, declared: Declaration, minor = newestMinor): Steps<CompiledRule[]> {
   if (node.rules.length === 0) return [];
   const types = new ScopeTypes(declared);
-  const base = kubernetesEnvironment.extend({ resolve: types.resolve });
+  const base = environmentIn(minor).extend({ resolve: types.resolve });
   const scopes = {
     plain: base.extend({ variables: { self: types.self, oldSelf: types.self } }),
     optional: base.extend({ variables: { self: types.self, oldSelf: optionalOf(types.self) } }),
   };
   const compiled: CompiledRule[] = [];
   for (const rule of node.rules) {
-    compiled.push(yield* compileRule(rule, node, declared, rule.optionalOldSelf ? scopes.optional : scopes.plain));
+    compiled.push(
+      yield* compileRule(rule, node, declared, rule.optionalOldSelf ? scopes.optional : scopes.plain, minor),
+    );
     yield;
   }
   return compiled;
@@ -53,6 +56,7 @@ function* compileRule(
   node: Structural,
   declared: Declaration,
   env: Environment,
+  minor: Minor,
 ): Steps<CompiledRule> {
   const failed = (problem?: string): CompiledRule => ({
     rule,
@@ -67,7 +71,7 @@ function* compileRule(
   if ('issues' in compiled) return failed(`compilation failed: ${compiled.issues}`);
   const { program } = compiled;
   if (!sameType(program.ast.type, BOOL)) return failed('cel expression must evaluate to a bool');
-  const costOf = (one: Program) => estimateCost(one.ast, { size: (path) => sizeAt(declared, path) }).max;
+  const costOf = (one: Program) => estimateCost(one.ast, { minor, size: (path) => sizeAt(declared, path, minor) }).max;
   const at = rule.fieldPath ? fieldPath(rule.fieldPath, node, { arrays: true }) : '';
   const references = [...program.ast.references.values()];
   const message = yield* compileMessage(rule, env);

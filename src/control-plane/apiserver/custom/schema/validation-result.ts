@@ -55,6 +55,15 @@ export function tooFew(path: string, size: number, min: number, unit: 'items' | 
   };
 }
 
+/** The same for a string. */
+export function tooShort(path: string, value: string, min: number): Problem {
+  const { text, at } = invalid(path, value, `${path} in body should be at least ${min} chars long`);
+  return {
+    text,
+    at: (base, minor = baselineMinor) => (minor >= 38 ? fieldErrors.tooShort(resolvePath(base, path), min) : at(base)),
+  };
+}
+
 /** A problem that shows the offending value. */
 export const invalid = (path: string, value: unknown, text: string): Problem => ({
   text,

@@ -26,6 +26,7 @@ import {
   resolvePath,
   rootProblem,
   tooFew,
+  tooShort,
   typeProblem,
   ValidationResult,
 } from './validation-result.ts';
@@ -192,7 +193,7 @@ function stringCheck(schema: JsonSchema): ((value: string, path: string, out: Va
       return { text, at: (base) => fieldErrors.tooLong(resolvePath(base, path), maxLength) };
     }
     if (minLength !== undefined && length < minLength) {
-      return invalid(path, value, `${path} in body should be at least ${minLength} chars long`);
+      return tooShort(path, value, minLength);
     }
     if (regexp instanceof CelError) {
       const why = `but pattern is invalid: ${regexp.message}`;

@@ -41,7 +41,7 @@ function paramRefCell(ref: ParamRef | undefined): string {
 
 /** https://kubernetes.io/docs/reference/access-authn-authz/validating-admission-policy/ */
 export const validatingAdmissionPolicy = define<ValidatingAdmissionPolicy>({
-  validateCreate: (policy) => validateValidatingPolicy(policy),
+  validateCreate: (policy, context) => validateValidatingPolicy(policy, undefined, context),
   validateUpdate: validateValidatingPolicy,
   setDefaults: ({ spec }) => {
     spec.failurePolicy ??= 'Fail';
@@ -83,7 +83,7 @@ export const validatingAdmissionPolicyBinding = define<ValidatingAdmissionPolicy
 
 /** https://kubernetes.io/docs/reference/access-authn-authz/mutating-admission-policy/ */
 export const mutatingAdmissionPolicy = define<MutatingAdmissionPolicy>({
-  validateCreate: (policy) => validateMutatingPolicy(policy),
+  validateCreate: (policy, context) => validateMutatingPolicy(policy, undefined, context),
   validateUpdate: validateMutatingPolicy,
   ...countsChanges,
   setDefaults: ({ spec }) => {

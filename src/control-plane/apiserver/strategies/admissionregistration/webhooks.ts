@@ -4,7 +4,10 @@ import type {
   ValidatingWebhook,
   ValidatingWebhookConfiguration,
 } from '../../../../kube/api/admissionregistration/v1.gen.ts';
+import { isOnByDefault } from '../../../../kube/api/feature-gates.ts';
 import type { Mutable } from '../../../../kube/api/machinery/resource.ts';
+import { baselineMinor } from '../../../../lib/kubernetes-version.ts';
+import { reviewsAmong } from '../../policies/exempt.ts';
 import { validateWebhooks } from '../../validation/admission/admission.ts';
 import { age } from '../shared/cells.ts';
 import { define } from '../shared/define.ts';
@@ -26,11 +29,29 @@ function setWebhookDefaults(webhook: Mutable<ValidatingWebhook>): void {
   if (service) service.port ??= 443;
 }
 
+/** From 1.37, webhooks are not called for token and access reviews. */
+function reviewWarnings(
+  { webhooks = [] }: Pick<ValidatingWebhookConfiguration, 'webhooks'>,
+  _old: unknown,
+  minor = baselineMinor,
+): string[] {
+  if (!isOnByDefault('ExcludeAdmissionWebhookVirtualResources', minor)) return [];
+  return webhooks.flatMap(({ rules = [] }, i) =>
+    rules.flatMap(({ apiGroups = [], resources = [] }, j) =>
+      reviewsAmong(apiGroups, resources).map(
+        (name) =>
+          `webhooks[${i}].rules[${j}]: ${name} is excluded from admission webhooks; this rule will have no effect`,
+      ),
+    ),
+  );
+}
+
 /** https://kubernetes.io/docs/reference/access-authn-authz/extensible-admission-controllers/ */
 export const validatingWebhookConfiguration = define<ValidatingWebhookConfiguration>({
-  validateCreate: (configuration) => validateWebhooks(configuration),
+  validateCreate: (configuration, context) => validateWebhooks(configuration, undefined, context),
   validateUpdate: validateWebhooks,
   ...countsChanges,
+  warnings: reviewWarnings,
   setDefaults: ({ webhooks }) => {
     for (const webhook of webhooks ?? []) setWebhookDefaults(webhook);
   },
@@ -39,9 +60,10 @@ export const validatingWebhookConfiguration = define<ValidatingWebhookConfigurat
 });
 
 export const mutatingWebhookConfiguration = define<MutatingWebhookConfiguration>({
-  validateCreate: (configuration) => validateWebhooks(configuration),
+  validateCreate: (configuration, context) => validateWebhooks(configuration, undefined, context),
   validateUpdate: validateWebhooks,
   ...countsChanges,
+  warnings: reviewWarnings,
   setDefaults: ({ webhooks }) => {
     for (const webhook of webhooks ?? []) {
       setWebhookDefaults(webhook);

@@ -1,5 +1,6 @@
 import type { CustomResourceDefinition } from '../../../../kube/api/apiextensions/v1.gen.ts';
 import { toJsonSchema } from '../../../../kube/api/crd/structural.ts';
+import type { VersionAndGates } from '../../../../kube/api/feature-gates.ts';
 import { findCondition } from '../../../../kube/api/machinery/conditions.ts';
 import type { Mutable } from '../../../../kube/api/machinery/resource.ts';
 import { deepEqual } from '../../../../kube/schema/json/equal.ts';
@@ -74,9 +75,13 @@ const SMALL_VALUES = 200;
 /** From this many values, comparing and counting them has already used up the time slice. */
 const LARGE_VALUES = 20_000;
 
-function validate(definition: CustomResourceDefinition, old?: CustomResourceDefinition) {
+function validate(
+  definition: CustomResourceDefinition,
+  old: CustomResourceDefinition | undefined,
+  { minor }: VersionAndGates,
+) {
   const values = countValues(definition.spec);
-  const steps = validateDefinitionInSteps(definition, old);
+  const steps = validateDefinitionInSteps(definition, old, minor);
   if (values < SMALL_VALUES) return atOnce(steps);
   return values < LARGE_VALUES ? runSteps(steps) : timeSlices.request.next().then(() => runSteps(steps));
 }
@@ -103,7 +108,7 @@ export const customResourceDefinition = define<CustomResourceDefinition>({
     definition.status = { conditions: none, acceptedNames: { plural: '', kind: '' }, storedVersions: none };
     markStored(definition);
   },
-  validateCreate: (definition) => validate(definition),
+  validateCreate: (definition, context) => validate(definition, undefined, context),
   prepareForUpdate: (definition, old) => {
     updateSpec<CustomResourceDefinition>(definition, old);
     definition.status = { ...definition.status };

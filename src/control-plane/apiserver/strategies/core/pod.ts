@@ -13,6 +13,7 @@ import {
   withLateNominations,
   withUnsupportedResize,
 } from '../../validation/earlier-versions.ts';
+import { excessiveInitLimits } from '../../validation/pods/later-versions.ts';
 import { validatePod } from '../../validation/pods/pod.ts';
 import { validatePodResize } from '../../validation/pods/pod-resize.ts';
 import { validatePodStatusUpdate } from '../../validation/pods/pod-status.ts';
@@ -23,8 +24,15 @@ import { dropDisabledFields, dropDisabledStatus } from './disabled-fields.ts';
 import { warnOfIp } from './ip-warnings.ts';
 import { mergeMatchLabelKeys } from './match-label-keys.ts';
 import { podCells } from './pod-cells.ts';
-import { setPodDefaults, setPodStatusDefaults } from './pod-defaults.ts';
+import {
+  completePodLevelResources,
+  setDefaultsBelowPodLevel,
+  setPodDefaults,
+  setPodStatusDefaults,
+} from './pod-defaults.ts';
 import { podWarnings } from './pod-warnings.ts';
+
+const SPEC = Path.of('spec');
 
 const finished = (pod: Pod): boolean => pod.status.phase === 'Succeeded' || pod.status.phase === 'Failed';
 
@@ -61,6 +69,11 @@ function keepClaimStatuses({ status }: Mutable<Pod>, old: Pod): void {
   for (const field of ['resourceClaimStatuses', 'extendedResourceClaimStatus'] as const) {
     if (old.status[field] && !asGiven(status, field)) Object.assign(status, { [field]: old.status[field] });
   }
+}
+
+/** A client that predates pod-level resources omits them. */
+function keepPodResources({ spec }: Mutable<Pod>, { spec: { resources } }: Pod): void {
+  if (resources && !spec.resources) Object.assign(spec, { resources });
 }
 
 /** A status update cannot change ownerReferences, deletionTimestamp or the QoS class. */
@@ -103,7 +116,7 @@ const ephemeralcontainers: SubresourceStrategy<Pod> = {
 
 /** Only container resources, resize policies and pod-level resources can change. */
 const resize: SubresourceStrategy<Pod> = {
-  prepareForUpdate: (pod, old, { gates }) => {
+  prepareForUpdate: (pod, old, { gates, minor }) => {
     const asked = pod.spec;
     const { resources } = gates.has('InPlacePodLevelResourcesVerticalScaling') ? asked : old.spec;
     const sameCount = (kind: 'containers' | 'initContainers'): boolean =>
@@ -131,11 +144,18 @@ const resize: SubresourceStrategy<Pod> = {
       pod.status = old.status as Mutable<Pod>['status'];
       keepMetadata(pod, old);
     }
+    if (minor >= 37) {
+      keepPodResources(pod, old);
+      completePodLevelResources(pod.spec);
+    }
     countGeneration(pod, old);
   },
   validateUpdate: (pod, old, context) =>
     withUnsupportedResize(
-      withoutTolerated(validatePodResize(pod, old, context.minor), old.spec, context),
+      [
+        ...withoutTolerated(validatePodResize(pod, old, context.minor), old.spec, context),
+        ...excessiveInitLimits(SPEC, pod.spec, old.spec, context),
+      ],
       pod,
       old,
       context,
@@ -144,9 +164,11 @@ const resize: SubresourceStrategy<Pod> = {
 
 export const pod = define<Pod>({
   setDefaults: setPodDefaults,
+  since: [37, { setDefaults: setDefaultsBelowPodLevel }],
   prepareForCreate: (pod, context) => {
     const { warn, now } = context;
     pod.metadata.generation = 1;
+    if (context.minor >= 37) completePodLevelResources(pod.spec);
     pod.status = { phase: 'Pending', qosClass: qosClass(pod.spec, context.minor) };
     dropDisabledFields(pod.spec, undefined, context);
     if (pod.spec.schedulingGates?.length) {
@@ -165,9 +187,13 @@ export const pod = define<Pod>({
     fillInAppArmor(pod, warn);
   },
   validateCreate: (pod, context) =>
-    withErrors(withoutTolerated(validatePod(pod), undefined, context), unsupportedRestartActions(pod, context)),
+    withErrors(withoutTolerated(validatePod(pod), undefined, context), [
+      ...unsupportedRestartActions(pod, context),
+      ...excessiveInitLimits(SPEC, pod.spec, undefined, context),
+    ]),
   prepareForUpdate: (pod, old, context) => {
     pod.status = old.status as Mutable<Pod>['status'];
+    if (context.minor >= 37) keepPodResources(pod, old);
     dropDisabledFields(pod.spec, old.spec, context);
     countGeneration(pod, old);
   },

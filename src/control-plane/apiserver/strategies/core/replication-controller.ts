@@ -2,6 +2,7 @@ import type { PodTemplate, ReplicationController } from '../../../../kube/api/co
 import { setPodTemplateDefaults } from '../../../../kube/api/defaults/pod-spec-defaults.ts';
 import { dns1123LabelProblems } from '../../../../kube/api/machinery/names.ts';
 import { Path } from '../../../../kube/schema/errors/field-error.ts';
+import { baselineMinor } from '../../../../lib/kubernetes-version.ts';
 import { validatePodTemplate } from '../../validation/pods/pod-spec.ts';
 import { validateReplicaStatusUpdate, validateReplicationController } from '../../validation/workloads/apps.ts';
 import { age, containersCells, labelsCell } from '../shared/cells.ts';
@@ -34,16 +35,17 @@ export const replicationController = defineTemplated<ReplicationController>(spec
   subresources: {
     status: { prepareForUpdate: updateStatus<ReplicationController>, validateUpdate: validateReplicaStatusUpdate },
   },
-  warnings: ({ metadata, spec }, old) => {
+  warnings: ({ metadata, spec }, old, minor = baselineMinor) => {
     const found: string[] = [];
     const problems = old ? [] : dns1123LabelProblems(metadata.name);
     if (problems.length > 0) {
       const why = 'this is used in Pod names and hostnames, which can result in surprising behavior';
       found.push(`metadata.name: ${why}; a DNS label is recommended: [${problems.join(' ')}]`);
     }
-    // Kubernetes checks the old template here.
+    // Before 1.38, Kubernetes checks the old template here.
     if (!old) found.push(...podTemplateWarnings(spec.template));
-    else if (old.metadata.generation !== metadata.generation) found.push(...podTemplateWarnings(old.spec.template));
+    else if (old.metadata.generation !== metadata.generation)
+      found.push(...podTemplateWarnings((minor >= 38 ? spec : old.spec).template));
     return found;
   },
   defaultPropagation: 'orphan',

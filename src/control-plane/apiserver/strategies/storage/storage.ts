@@ -137,6 +137,7 @@ export const csiDriver = define<CSIDriver>({
 export const csiNode = define<CSINode>({
   validateCreate: validateCsiNode,
   validateUpdate: validateCsiNodeUpdate,
+  subresources: { status: { prepareForUpdate: updateOnlyStatus<CSINode> } },
   tableCells: (node, now) => [node.metadata.name, node.spec.drivers?.length ?? 0, age(node, now)],
   allowUnconditionalUpdate: false,
 });

@@ -1,4 +1,5 @@
 /** Admission policies and their bindings. https://kubernetes.io/docs/reference/access-authn-authz/validating-admission-policy/ */
+
 import type {
   AuditAnnotation,
   MutatingAdmissionPolicy,
@@ -52,6 +53,7 @@ import {
 } from '../../../../kube/cel/admission.ts';
 import { BOOL, type CelType, listOf, NULL, STRING } from '../../../../kube/cel/values/types.ts';
 import { deepEqual } from '../../../../kube/schema/json/equal.ts';
+import { baselineMinor, type Minor } from '../../../../lib/kubernetes-version.ts';
 import { conditions } from '../shared/conditions.ts';
 import { pathSegmentName } from '../shared/path-segment.ts';
 import { failurePolicy, matchResources, mutableOperations, reinvocationPolicy } from './admission-matching.ts';
@@ -64,15 +66,17 @@ interface PolicyScope {
   /** Knows the variables that have been validated so far. */
   readonly compiler: AdmissionCompiler;
   readonly params: boolean;
+  readonly minor: Minor;
   /** Match conditions that an update leaves alone are not compiled again. */
   readonly sameConditions: boolean;
 }
 
 const scopeOf =
   (mutating: boolean) =>
-  (spec: Policy['spec'], { metadata }: Policy, { old }: Write<Policy>): PolicyScope => ({
+  (spec: Policy['spec'], { metadata }: Policy, { old, minor = baselineMinor }: Write<Policy>): PolicyScope => ({
+    minor,
     name: metadata.name,
-    compiler: new AdmissionCompiler(mutating || Boolean(spec.variables?.length)),
+    compiler: new AdmissionCompiler(mutating || Boolean(spec.variables?.length), minor),
     params: spec.paramKind !== undefined,
     sameConditions: deepEqual(
       [spec.paramKind, spec.matchConditions],

@@ -21,6 +21,7 @@ import {
   withContext,
 } from '../../../../kube/api/validation/rules.ts';
 import { deepEqual } from '../../../../kube/schema/json/equal.ts';
+import { baselineMinor } from '../../../../lib/kubernetes-version.ts';
 import { hasKnownReviewVersion, knownReviewVersion, reviewVersion, webhookClient } from '../shared/webhook-client.ts';
 import { failurePolicy, matchPolicy, reinvocationPolicy, requestRule } from './admission-matching.ts';
 import { limitedExpressions, matchConditions } from './match-conditions.ts';
@@ -31,9 +32,10 @@ type Webhooks = readonly MutatingWebhook[];
 const harmless = ['None', 'NoneOnDryRun'];
 
 /** Newer rules do not apply to an update of a configuration that already breaks them. */
-function exemptions(webhooks: Webhooks, _: unknown, { old }: Write<Configuration>) {
+function exemptions(webhooks: Webhooks, _: unknown, { old, minor = baselineMinor }: Write<Configuration>) {
   const stored: Webhooks = old?.webhooks ?? [];
   return {
+    minor,
     sideEffects: stored.some(({ sideEffects }) => !harmless.includes(sideEffects)),
     reviewVersions: stored.some(({ admissionReviewVersions }) => !hasKnownReviewVersion(admissionReviewVersions)),
     names: new Set(stored.map(({ name }) => name)).size < stored.length,
@@ -67,7 +69,10 @@ const webhook = define<MutatingWebhook, ReturnType<typeof exemptions>>(() => [
     clientConfig: webhookClient,
     matchConditions: whenParent(
       (_, exempt) => !exempt.conditions,
-      withContext(() => ({ params: false }), matchConditions),
+      withContext(
+        (_list: unknown, _: unknown, { minor }: ReturnType<typeof exemptions>) => ({ params: false, minor }),
+        matchConditions,
+      ),
     ),
     admissionReviewVersions: required(
       [each(reviewVersion), whenParent((_, exempt) => !exempt.reviewVersions, knownReviewVersion)],

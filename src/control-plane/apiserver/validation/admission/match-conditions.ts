@@ -1,4 +1,5 @@
 /** https://kubernetes.io/docs/reference/access-authn-authz/extensible-admission-controllers/#matching-requests-matchconditions */
+
 import type { MatchCondition } from '../../../../kube/api/admissionregistration/v1.gen.ts';
 import { forbiddenIf, maxItems, required, unique } from '../../../../kube/api/validation/constraints.ts';
 import { qualifiedName } from '../../../../kube/api/validation/formats.ts';
@@ -16,6 +17,7 @@ import { BOOL } from '../../../../kube/cel/values/types.ts';
 import { type FieldError, fieldErrors, type Path } from '../../../../kube/schema/errors/field-error.ts';
 import { isJsonObject } from '../../../../kube/schema/json/json.ts';
 import type { Steps } from '../../../../lib/async/steps.ts';
+import type { Minor } from '../../../../lib/kubernetes-version.ts';
 
 const spaces = /^[\t-\r \u0085\p{Z}]+|(?<![\t-\r \u0085\p{Z}])[\t-\r \u0085\p{Z}]+$/gu;
 
@@ -52,18 +54,22 @@ export const limitedExpressions = <T, F extends keyof T>(field: F) =>
     `CEL expressions may not have more than ${MAX_CHARACTERS} characters in total; split the object`,
   );
 
-const stateless = new AdmissionCompiler(false);
-
 /** The context says whether expressions can use `params`. */
-export const matchConditions = define<readonly MatchCondition[], { readonly params: boolean }>(() => [
-  maxItems(64),
-  each({
-    expression: orEmpty(
-      derived(
-        trim,
-        required(compilable((text, _, { params }) => stateless.condition(text, { params, authorizer: true }, [BOOL]))),
+export const matchConditions = define<readonly MatchCondition[], { readonly params: boolean; readonly minor: Minor }>(
+  () => [
+    maxItems(64),
+    each({
+      expression: orEmpty(
+        derived(
+          trim,
+          required(
+            compilable((text, _, { params, minor }) =>
+              new AdmissionCompiler(false, minor).condition(text, { params, authorizer: true }, [BOOL]),
+            ),
+          ),
+        ),
       ),
-    ),
-    name: required([qualifiedName, unique()]),
-  }),
-]);
+      name: required([qualifiedName, unique()]),
+    }),
+  ],
+);

@@ -7,6 +7,7 @@ import { MAX_ESTIMATE } from '../../../../kube/cel/cost/estimate.ts';
 import { declarationOf, MAX_REQUEST } from '../../../../kube/cel/crd-declarations.ts';
 import { type FieldError, fieldErrors, type Path } from '../../../../kube/schema/errors/field-error.ts';
 import type { Steps } from '../../../../lib/async/steps.ts';
+import type { Minor } from '../../../../lib/kubernetes-version.ts';
 import { goRule } from '../../custom/schema/go-schema.ts';
 import { type CompiledRule, compileRules } from '../../custom/schema/rules.ts';
 import { type Edge, edgesTo, type Site } from './schema-sites.ts';
@@ -100,7 +101,7 @@ const placedRule = define<Placed, boolean>(() => [
 const NO_TYPE =
   'internal error: failed to construct type information for x-kubernetes-validations rules: unable to convert structural schema to CEL declarations';
 
-function* compileAt(site: Site, root: Structural): Steps<Placed[] | FieldError> {
+function* compileAt(site: Site, root: Structural, minor: Minor): Steps<Placed[] | FieldError> {
   const edges = edgesTo(site);
   const node = nodeAt(root, edges);
   if (!node) return [];
@@ -109,7 +110,7 @@ function* compileAt(site: Site, root: Structural): Steps<Placed[] | FieldError> 
   if (!declared) return fieldErrors.internal(path, NO_TYPE);
   const times = occurrences(edges, declared.minSize);
   const uncorrelated = edges.find(losesOldValue)?.parent.path;
-  return (yield* compileRules(node, declared)).map((rule, i) => ({
+  return (yield* compileRules(node, declared, minor)).map((rule, i) => ({
     ...rule,
     cost: Math.min(MAX_ESTIMATE, rule.cost * times),
     path: path.index(i),
@@ -150,9 +151,10 @@ export function* celProblems(
   root: Structural,
   path: Path,
   limitEach: boolean,
+  minor: Minor,
 ): Steps<FieldError[]> {
   const results: (Placed | FieldError)[] = [];
-  for (const site of sites) for (const result of [yield* compileAt(site, root)].flat()) results.push(result);
+  for (const site of sites) for (const result of [yield* compileAt(site, root, minor)].flat()) results.push(result);
   return [
     ...results.flatMap((result) => ('rule' in result ? validate(placedRule, result, limitEach, result.path) : result)),
     ...totalProblems(

@@ -5,6 +5,7 @@ import { forbidden, invalid } from '../../../../kube/api/validation/constraints.
 import { cases, define, optional, type Rule, validate, whenParent } from '../../../../kube/api/validation/rules.ts';
 import { type FieldError, fieldErrors, isFull, type Path } from '../../../../kube/schema/errors/field-error.ts';
 import type { Steps } from '../../../../lib/async/steps.ts';
+import type { Minor } from '../../../../lib/kubernetes-version.ts';
 import { defaultProblems } from '../../custom/schema/default-problems.ts';
 import { goSchema } from '../../custom/schema/go-schema.ts';
 import { structuralProblems, unsupportedKeyword } from '../../custom/schema/structural-problems.ts';
@@ -13,6 +14,7 @@ import { extensionKeywords, type KeywordScope, openApiKeywords } from './custom-
 import { childSites, type Site } from './schema-sites.ts';
 
 export interface SchemaOptions extends Pick<KeywordScope, 'waived'> {
+  readonly minor: Minor;
   readonly hasStatus: boolean;
   readonly structural: boolean;
   readonly prunedDefaults: boolean;
@@ -99,9 +101,14 @@ export function* schemaProblems(schema: JsonSchema, path: Path, options: SchemaO
   yield;
   const shape = root ? yield* structuralProblems(schema, path) : [];
   const structure =
-    root && shape.length === 0 ? defaultProblems(root, path, { pruned: options.prunedDefaults }) : shape;
+    root && shape.length === 0
+      ? defaultProblems(root, path, { pruned: options.prunedDefaults, minor: options.minor })
+      : shape;
   const { errors, compilable } = yield* keywordPass({ schema, path }, options);
-  const cel = root && structure.length === 0 ? yield* celProblems(compilable, root, path, options.limitRuleCost) : [];
+  const cel =
+    root && structure.length === 0
+      ? yield* celProblems(compilable, root, path, options.limitRuleCost, options.minor)
+      : [];
   const all = [...validate(rootKeywords, schema, options, path), ...structure, ...errors, ...cel];
   return all.length === 0 && unsupported ? [fieldErrors.invalid(path, '', unsupported)] : all;
 }

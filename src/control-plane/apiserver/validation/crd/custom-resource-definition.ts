@@ -52,6 +52,7 @@ import { asJson, type FieldError, Path } from '../../../../kube/schema/errors/fi
 import { deepEqual } from '../../../../kube/schema/json/equal.ts';
 import type { Steps } from '../../../../lib/async/steps.ts';
 import { hasName, lookupBy, memoized } from '../../../../lib/collections/lookup.ts';
+import { baselineMinor, type Minor } from '../../../../lib/kubernetes-version.ts';
 import { goVersion } from '../../custom/schema/go-schema.ts';
 import { unsupportedKeyword } from '../../custom/schema/structural-problems.ts';
 import { APPROVAL, approvalOf } from './crd-approval.ts';
@@ -119,6 +120,7 @@ function sectionRules(schemaField: string, noSchema: string): Rule<Version, Scop
       prunedDefaults: !scope.prunedDefaults,
       limitRuleCost: !isStored(version, 'schema', scope),
       waived: scope.waived,
+      minor: scope.minor ?? baselineMinor,
     });
     cursor.defer(problems);
   });
@@ -342,9 +344,9 @@ const updated = define<Definition, Update<Definition>, undefined>(() => [
 ]);
 
 /** Real schemas have tens of thousands of nodes, so validation yields to the event loop. */
-export function* validateDefinitionInSteps(object: Definition, old?: Definition): Steps<FieldError[]> {
-  if (!old) return yield* validateInSteps(created, object, { object, old });
-  const write = { object, old };
+export function* validateDefinitionInSteps(object: Definition, old?: Definition, minor?: Minor): Steps<FieldError[]> {
+  if (!old) return yield* validateInSteps(created, object, { object, old, minor });
+  const write = { object, old, minor };
   // This walks the stored schemas, so it gets a step of its own.
   exemptionsOf(write);
   yield;

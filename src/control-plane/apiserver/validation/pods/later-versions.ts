@@ -1,6 +1,8 @@
 /** Where the validation of pod specs from 1.37 differs from the other rules, which describe 1.36. */
+
 import type { PodSpec } from '../../../../kube/api/core/v1.gen.ts';
 import type { VersionAndGates } from '../../../../kube/api/feature-gates.ts';
+import { quantityOf } from '../../../../kube/api/helpers/pod-resources.ts';
 import {
   type FieldError,
   fieldErrors,
@@ -8,6 +10,7 @@ import {
   MAX_ERRORS,
   type Path,
 } from '../../../../kube/schema/errors/field-error.ts';
+import { compareQuantities } from '../../../../kube/schema/scalars/quantity.ts';
 import { type AnyContainer, someContainer } from './pod-scope.ts';
 import { ADDS_SYS_ADMIN } from './pod-security.ts';
 
@@ -37,4 +40,31 @@ export function allowingSysAdmin(found: Errors, old: PodSpec | undefined, { mino
   // Validation stops at a full list, which may therefore hide other errors.
   if (minor < 37 || !old || isFull(found) || !someContainer(old, isUnescalatedAdmin)) return found;
   return found.filter(({ field, body }) => !(field.endsWith('.securityContext') && body.endsWith(ADDS_SYS_ADMIN)));
+}
+
+const limitsAbovePod = (spec: PodSpec | undefined) =>
+  (spec?.resources?.limits ? (spec.initContainers ?? []) : []).flatMap(({ resources }, i) =>
+    Object.entries(resources?.limits ?? {}).flatMap(([name, limit]) => {
+      const ofPod = quantityOf(spec?.resources?.limits ?? {}, name);
+      return ofPod !== undefined && compareQuantities(limit, ofPod) > 0 ? { i, name, limit, ofPod } : [];
+    }),
+  );
+
+/** From 1.38, pod-level limits also bound those of init containers, unless the stored spec exceeds them. */
+export function excessiveInitLimits(
+  path: Path,
+  spec: PodSpec | undefined,
+  old: PodSpec | undefined,
+  { minor }: VersionAndGates,
+): Errors {
+  if (minor < 38 || spec?.os?.name === 'windows' || limitsAbovePod(old).length > 0) return [];
+  return limitsAbovePod(spec)
+    .slice(0, MAX_ERRORS + 1)
+    .map(({ i, name, limit, ofPod }) =>
+      fieldErrors.invalid(
+        path.child('initContainers').index(i).child('resources', 'limits').key(name),
+        limit,
+        `must be less than or equal to pod limits of ${ofPod}`,
+      ),
+    );
 }
