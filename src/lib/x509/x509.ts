@@ -314,7 +314,7 @@ export interface CertificateRequest {
 export function parseCertificateRequest(text: string): CertificateRequest {
   const bytes = unpem(text, 'CERTIFICATE REQUEST');
   if (!bytes) throw new Error('PEM block type must be CERTIFICATE REQUEST');
-  return decodeCertificateRequest(bytes);
+  return decodeCertificateRequest(bytes, { acceptsMlDsa: true });
 }
 
 /** A certificate request is well formed, but not signed by its own key. */

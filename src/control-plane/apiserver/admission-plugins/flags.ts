@@ -1,7 +1,11 @@
-import { ConfigError } from '../../../kube/component-base/config-file/read.ts';
-import { isJsonObject } from '../../../kube/schema/json/json.ts';
 import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
 import { PluginConfigurations } from '../admission/plugin-configuration.ts';
+import {
+  readStaticSettings,
+  type StaticPlugin,
+  type StaticSettings,
+  staticPlugins,
+} from '../static-admission/settings.ts';
 import { type EventLimit, readEventLimits } from './event-rate-limit.ts';
 import { type ImagePolicySettings, readImagePolicy } from './image-policy.ts';
 import { type PluginName, selectPlugins } from './names.ts';
@@ -24,6 +28,7 @@ export interface AdmissionFlags {
 /** The enabled plugins and their configuration. */
 export interface AdmissionSettings {
   readonly plugins: ReadonlySet<PluginName>;
+  readonly staticManifests?: ReadonlyMap<StaticPlugin, StaticSettings | undefined>;
   readonly notReadyTolerationSeconds?: number;
   readonly unreachableTolerationSeconds?: number;
   readonly podSecurity?: PodSecuritySettings;
@@ -45,9 +50,11 @@ export function readAdmissionFlags(flags: AdmissionFlags, on: ReadonlySet<Plugin
   const plugins = selectPlugins(flags.enableAdmissionPlugins ?? [], flags.disableAdmissionPlugins ?? [], on);
   const configurations = file === undefined ? PluginConfigurations.none : PluginConfigurations.read(file);
   const of = <T>(plugin: PluginName, read: () => T): T | undefined => (plugins.has(plugin) ? read() : undefined);
-  for (const plugin of plugins) configurations.check(plugin, refuseStaticManifests);
   return {
     plugins,
+    staticManifests: new Map(
+      staticPlugins.map((plugin) => [plugin, of(plugin, () => readStaticSettings(configurations, plugin))]),
+    ),
     notReadyTolerationSeconds: flags.defaultNotReadyTolerationSeconds,
     unreachableTolerationSeconds: flags.defaultUnreachableTolerationSeconds,
     podSecurity: of('PodSecurity', () => readPodSecuritySettings(configurations)),
@@ -70,10 +77,4 @@ export function readAdmissionFlags(flags: AdmissionFlags, on: ReadonlySet<Plugin
       readWebhookCredentials(configurations, 'ValidatingAdmissionWebhook'),
     ),
   };
-}
-
-/** Starting without these policies and webhooks would admit what they are meant to deny. */
-function refuseStaticManifests(configuration: unknown): void {
-  if (isJsonObject(configuration) && configuration.staticManifestsDir)
-    throw new ConfigError('staticManifestsDir is not supported: remove it, and create its objects through the API');
 }

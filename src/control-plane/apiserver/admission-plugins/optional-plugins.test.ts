@@ -57,12 +57,6 @@ describe('flags', () => {
     );
   });
 
-  test.each(['ValidatingAdmissionPolicy', 'MutatingAdmissionWebhook'])('refuse static manifests for %s', (name) => {
-    expect(() => configured(`plugins: [{ name: ${name}, configuration: { staticManifestsDir: /etc/a } }]`)).toThrow(
-      `${name}: staticManifestsDir is not supported`,
-    );
-  });
-
   test('decode the configuration file strictly', () => {
     const plugin = (name: string, configuration: object) => `plugins: ${JSON.stringify([{ name, configuration }])}\n`;
     const security = (more: object) =>

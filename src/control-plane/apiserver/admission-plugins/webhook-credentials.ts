@@ -1,12 +1,8 @@
 import { isAbsolute } from 'node:path';
-import { configKind } from '../../../kube/component-base/config-file/kinds.ts';
 import { type KubeconfigUser, readKubeconfigUsers } from '../../../kube/component-base/webhook/kubeconfig.ts';
 import { aggregate, fieldErrors, Path } from '../../../kube/schema/errors/field-error.ts';
 import type { PluginConfigurations } from '../admission/plugin-configuration.ts';
-
-const kind = configKind<{ readonly kubeConfigFile?: string }>('WebhookAdmissionConfiguration', {
-  'apiserver.config.k8s.io/v1': { WebhookAdmissionConfiguration: { kubeConfigFile: { type: 'string' } } },
-});
+import { webhookConfiguration } from '../static-admission/settings.ts';
 
 /** Client credentials for a webhook by "HOST:PORT". */
 export type WebhookCredentials = (host: string) => KubeconfigUser | undefined;
@@ -20,7 +16,7 @@ export function readWebhookCredentials(
   configurations: PluginConfigurations,
   plugin: 'MutatingAdmissionWebhook' | 'ValidatingAdmissionWebhook',
 ): WebhookCredentials | undefined {
-  const { kubeConfigFile: file } = configurations.of(plugin, kind) ?? {};
+  const { kubeConfigFile: file } = configurations.of(plugin, webhookConfiguration) ?? {};
   if (!file) return undefined;
   if (!isAbsolute(file)) {
     const problem = fieldErrors.invalid(Path.of('kubeConfigFile'), file, 'must be an absolute file path');

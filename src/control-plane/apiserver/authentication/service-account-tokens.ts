@@ -39,7 +39,7 @@ export interface ServiceAccountTokenOptions {
   readonly issuers?: readonly string[];
   /** --api-audiences; default: the issuers. */
   readonly audiences?: readonly string[];
-  /** PEM private key, RSA or P-256. */
+  /** PEM private key: RSA, ECDSA or ML-DSA. */
   readonly signingKey: string;
   /** --service-account-key-file: more public or private PEM keys to verify with. Each text may hold several. */
   readonly verificationKeys?: readonly string[];
@@ -100,7 +100,8 @@ const longestToken = 16_384;
 
 interface Key {
   readonly id: string;
-  readonly algorithm: 'RS256' | 'ES256';
+  readonly algorithm: string;
+  readonly digest: string | null;
   readonly publicKey: KeyObject;
 }
 
@@ -186,7 +187,7 @@ export class ServiceAccountTokens implements TokenAuthenticator {
   #signed(claims: object): string {
     const { own, signingKey } = this.#ring;
     const content = `${encode({ alg: own.algorithm, kid: own.id })}.${encode(claims)}`;
-    const signature = sign('sha256', Buffer.from(content), { key: signingKey, dsaEncoding: 'ieee-p1363' });
+    const signature = sign(own.digest, Buffer.from(content), { key: signingKey, dsaEncoding: 'ieee-p1363' });
     return `${content}.${signature.toString('base64url')}`;
   }
 
@@ -229,8 +230,8 @@ export class ServiceAccountTokens implements TokenAuthenticator {
     const named = typeof kid === 'string' ? this.#ring.keys.get(kid) : undefined;
     const candidates = kid === undefined ? [...this.#ring.keys.values()] : named ? [named] : [];
     const good = candidates.some(
-      ({ algorithm, publicKey }) =>
-        alg === algorithm && verifySignature('sha256', content, { key: publicKey, dsaEncoding: 'ieee-p1363' }, bytes),
+      ({ algorithm, digest, publicKey }) =>
+        alg === algorithm && verifySignature(digest, content, { key: publicKey, dsaEncoding: 'ieee-p1363' }, bytes),
     );
     if (!good) throw new TokenError('failed to verify signature');
     const claims = body.iss === legacyIssuer ? readLegacyClaims(body) : claimsOf(body);
@@ -310,14 +311,26 @@ function keyRingOf(signingKey: string, others: readonly string[]): KeyRing {
   return { signingKey: createPrivateKey(signingKey), own, keys: new Map(all.map((key) => [key.id, key])) };
 }
 
+/** By curve, or else by key type. */
+const algorithms: Readonly<Record<string, Pick<Key, 'algorithm' | 'digest'>>> = {
+  rsa: { algorithm: 'RS256', digest: 'sha256' },
+  prime256v1: { algorithm: 'ES256', digest: 'sha256' },
+  secp384r1: { algorithm: 'ES384', digest: 'sha384' },
+  secp521r1: { algorithm: 'ES512', digest: 'sha512' },
+  'ml-dsa-44': { algorithm: 'ML-DSA-44', digest: null },
+  'ml-dsa-65': { algorithm: 'ML-DSA-65', digest: null },
+  'ml-dsa-87': { algorithm: 'ML-DSA-87', digest: null },
+};
+
 function keyOf(publicKey: KeyObject): Key {
-  const type = publicKey.asymmetricKeyType;
-  if (type !== 'rsa' && publicKey.asymmetricKeyDetails?.namedCurve !== 'prime256v1')
-    throw new Error(`service account keys must be RSA or P-256, not ${type}`);
+  const type = publicKey.asymmetricKeyDetails?.namedCurve ?? publicKey.asymmetricKeyType ?? 'unknown';
+  const signature = algorithms[type];
+  if (!signature)
+    throw new Error(`service account keys must be RSA, P-256, P-384, P-521 or, from Node.js 24.7, ML-DSA, not ${type}`);
   const id = createHash('sha256')
     .update(publicKey.export({ type: 'spki', format: 'der' }))
     .digest('base64url');
-  return { id, algorithm: type === 'rsa' ? 'RS256' : 'ES256', publicKey };
+  return { id, ...signature, publicKey };
 }
 
 function userOf(claims: Omit<Claims, 'user'>): UserInfo {

@@ -229,7 +229,7 @@ const storedAs: Readonly<Record<string, string>> = {
 };
 
 /** Kinds that had just become stable, and their storage version before a minor. */
-const storedAsBeta: Readonly<Record<string, readonly [before: Minor, version: string]>> = {
+const storedAsBeta: Readonly<Record<string, readonly [before: number, version: string]>> = {
   'admissionregistration.k8s.io/MutatingAdmissionPolicy': [37, 'v1beta1'],
   'admissionregistration.k8s.io/MutatingAdmissionPolicyBinding': [37, 'v1beta1'],
   'resource.k8s.io/DeviceClass': [35, 'v1beta2'],
@@ -237,6 +237,10 @@ const storedAsBeta: Readonly<Record<string, readonly [before: Minor, version: st
   'resource.k8s.io/ResourceClaimTemplate': [35, 'v1beta2'],
   'resource.k8s.io/ResourceSlice': [35, 'v1beta2'],
   'storage.k8s.io/VolumeAttributesClass': [36, 'v1beta1'],
+  'certificates.k8s.io/ClusterTrustBundle': [39, 'v1beta1'],
+  'certificates.k8s.io/PodCertificateRequest': [39, 'v1beta1'],
+  'resource.k8s.io/DeviceTaintRule': [39, 'v1beta2'],
+  'storagemigration.k8s.io/StorageVersionMigration': [39, 'v1beta1'],
 };
 
 /** The storageVersionHash, by which migrators detect a new storage version. Undefined for unstored resources. */

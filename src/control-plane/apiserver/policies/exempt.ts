@@ -1,4 +1,5 @@
 import type { AdmissionOperation } from '../interfaces/admission.ts';
+import type { StaticManifests } from '../static-admission/manifests.ts';
 
 const configurations: ReadonlySet<string> = new Set([
   'validatingadmissionpolicies',
@@ -27,12 +28,14 @@ export function reviewsAmong(groups: readonly string[], resources: readonly stri
     .filter((name) => reviews.has(name));
 }
 
-/** Policies never apply to policy configuration, so that a bad one can be repaired, or to reviews. */
-const isExempt = (group: string, resource: string): boolean =>
-  group === 'admissionregistration.k8s.io' ? configurations.has(resource) : isReview(group, resource);
+/** The API's policies never apply to policy configuration, so that a bad one can be repaired. */
+export const isPolicyConfiguration = (group: string, resource: string): boolean =>
+  group === 'admissionregistration.k8s.io' && configurations.has(resource);
 
-/** A `handles` function that skips exempt resources and the given operations. */
+/** A `handles` function that skips reviews and the given operations, and without manifests also policy configuration. */
 export const handlesUnlessExempt =
-  (...left: readonly AdmissionOperation[]) =>
+  (manifests: StaticManifests | undefined, ...left: readonly AdmissionOperation[]) =>
   (operation: AdmissionOperation, group: string, resource: string): boolean =>
-    !left.includes(operation) && !isExempt(group, resource);
+    !left.includes(operation) &&
+    !isReview(group, resource) &&
+    (manifests !== undefined || !isPolicyConfiguration(group, resource));

@@ -74,13 +74,14 @@ export function mutatingAdmissionPolicy(options: PolicyOptions): AdmissionPlugin
     options.resources,
     names,
     compileMutating,
+    options.manifests,
   );
   return {
     name: NAME,
-    handles: handlesUnlessExempt('DELETE'),
+    handles: handlesUnlessExempt(options.manifests, 'DELETE'),
     idle: () => source.idle,
     async admit(request, reinvocation) {
-      const hooks = await source.hooks();
+      const hooks = await source.hooks(request);
       if (hooks.length === 0) return;
       const attributes = await Attributes.of(request, options);
       const failures: Failure[] = [];

@@ -3,8 +3,11 @@ import type { Steps } from '../../../lib/async/steps.ts';
 import { runSteps, timeSlices } from '../../../lib/async/time-slices.ts';
 import { getOrCreate } from '../../../lib/collections/get-or-create.ts';
 import type { ObjectReader } from '../cache/object-reader.ts';
+import type { AdmissionRequest } from '../interfaces/admission.ts';
 import type { ServedResource, Stored } from '../interfaces/core.ts';
 import type { Resources } from '../resources/resource-table.ts';
+import type { StaticManifests } from '../static-admission/manifests.ts';
+import { isPolicyConfiguration } from './exempt.ts';
 
 type Binding = KubeObject & { readonly spec: { readonly policyName?: string } };
 
@@ -26,6 +29,8 @@ export class PolicySource<P extends KubeObject, B extends Binding, E> {
   readonly #bindings: string;
   readonly #compile: (policy: P) => Steps<E>;
   readonly #compiled = new WeakMap<KubeObject, E | Promise<E>>();
+  readonly #manifests: StaticManifests | undefined;
+  readonly #joined = new WeakMap<readonly KubeObject[], Promise<readonly Hook<P, B, E>[]>>();
   #policyResource: ServedResource | undefined;
   #bindingResource: ServedResource | undefined;
   #last:
@@ -42,7 +47,9 @@ export class PolicySource<P extends KubeObject, B extends Binding, E> {
     resources: Resources,
     names: { readonly policies: string; readonly bindings: string },
     compile: (policy: P) => Steps<E>,
+    manifests?: StaticManifests,
   ) {
+    this.#manifests = manifests;
     this.#objects = objects;
     this.#resources = resources;
     this.#policies = names.policies;
@@ -52,12 +59,24 @@ export class PolicySource<P extends KubeObject, B extends Binding, E> {
 
   /** True if the cache is loaded and has no bindings. */
   get idle(): boolean {
+    if (this.#manifests?.objects().length) return false;
     this.#bindingResource ??= this.#find(this.#bindings);
     const bindings = this.#objects.stored(this.#bindingResource);
     return !(bindings instanceof Promise) && bindings.length === 0;
   }
 
-  async hooks(): Promise<readonly Hook<P, B, E>[]> {
+  /** Those from files come first. A binding and its policy are both from files or both from the API. */
+  hooks({ target: { resource } }: AdmissionRequest): Promise<readonly Hook<P, B, E>[]> {
+    const objects = this.#manifests?.objects();
+    if (!objects) return this.#fromApi();
+    const ofKind = (suffix: string) =>
+      objects.filter(({ kind }) => kind.endsWith(suffix)).map((object) => ({ object }));
+    const fromFiles = getOrCreate(this.#joined, objects, () => this.#join(ofKind('Policy'), ofKind('Binding')));
+    if (isPolicyConfiguration(resource.group, resource.data.resource)) return fromFiles;
+    return Promise.all([fromFiles, this.#fromApi()]).then((both) => both.flat());
+  }
+
+  async #fromApi(): Promise<readonly Hook<P, B, E>[]> {
     this.#policyResource ??= this.#find(this.#policies);
     this.#bindingResource ??= this.#find(this.#bindings);
     const [policies, bindings] = [
@@ -71,7 +90,10 @@ export class PolicySource<P extends KubeObject, B extends Binding, E> {
     return hooks;
   }
 
-  async #join(policies: readonly Stored[], bindings: readonly Stored[]): Promise<readonly Hook<P, B, E>[]> {
+  async #join(
+    policies: readonly Pick<Stored, 'object'>[],
+    bindings: readonly Pick<Stored, 'object'>[],
+  ): Promise<readonly Hook<P, B, E>[]> {
     const byPolicy = new Map<string, B[]>();
     for (const { object } of bindings) {
       // Safe casts, here and for policies: decoded with the resource's schema.

@@ -7,6 +7,7 @@ import type { ObjectReader } from '../cache/object-reader.ts';
 import type { ConvertObjects } from '../custom/versions.ts';
 import type { AdmissionPlugin } from '../interfaces/admission.ts';
 import type { Authorizer } from '../interfaces/authorizer.ts';
+import type { StaticManifests } from '../static-admission/manifests.ts';
 import { Attributes, type MatchContext } from './attributes.ts';
 import { type CompiledValidatingPolicy, compileValidating } from './compile.ts';
 import { handlesUnlessExempt } from './exempt.ts';
@@ -17,6 +18,8 @@ import { type Decision, evaluatePolicy } from './validation.ts';
 
 export interface PolicyOptions extends MatchContext {
   readonly objects: ObjectReader;
+  /** Objects from files, which also apply to admission configuration. */
+  readonly manifests?: StaticManifests | undefined;
   readonly authorizer: Authorizer;
   /** Converts between versions of custom resources. */
   readonly convert: ConvertObjects;
@@ -48,13 +51,14 @@ export function validatingAdmissionPolicy(options: PolicyOptions): AdmissionPlug
     options.resources,
     names,
     compileValidating,
+    options.manifests,
   );
   return {
     name: 'ValidatingAdmissionPolicy',
-    handles: handlesUnlessExempt(),
+    handles: handlesUnlessExempt(options.manifests),
     idle: () => source.idle,
     async validate(request) {
-      const hooks = await source.hooks();
+      const hooks = await source.hooks(request);
       if (hooks.length === 0) return;
       const attributes = await Attributes.of(request, options);
       const authorizer = new RequestAuthorizer(options.authorizer, request.context.user);

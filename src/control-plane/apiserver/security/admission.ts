@@ -12,6 +12,8 @@ import type { Authorizer } from '../interfaces/authorizer.ts';
 import { generateName } from '../metadata/names.ts';
 import { mutatingAdmissionPolicy } from '../policies/mutating.ts';
 import { type PolicyOptions, validatingAdmissionPolicy } from '../policies/validating.ts';
+import { type StaticManifests, watchManifests } from '../static-admission/manifests.ts';
+import type { StaticPlugin } from '../static-admission/settings.ts';
 import { WebhookMetrics } from '../webhooks/metrics.ts';
 import { mutatingAdmissionWebhook } from '../webhooks/mutating.ts';
 import type { WebhookOptions } from '../webhooks/plugins.ts';
@@ -35,7 +37,7 @@ export interface Admission {
 }
 
 export function setUpAdmission(options: SecurityOptions, parts: AdmissionParts): Admission {
-  const { clock, random, registry } = options;
+  const { clock, log, random, registry } = options;
   const { readers, loopback, authorizer, rbac } = parts;
   const settings = options.admission ?? { plugins: new Set([...defaultOnPlugins, 'NodeRestriction' as const]) };
   const clients: WebhookClient[] = [];
@@ -48,8 +50,17 @@ export function setUpAdmission(options: SecurityOptions, parts: AdmissionParts):
   const webhookClient = newClient();
   const webhookMetrics = new WebhookMetrics(() => loopback.objects);
 
+  const watched: StaticManifests[] = [];
+
   function plugins(objects: ObjectReader): readonly AdmissionPlugin[] {
-    const policyOptions = (): PolicyOptions => ({
+    const manifestsOf = (plugin: StaticPlugin) => {
+      const given = settings.staticManifests?.get(plugin);
+      const manifests = given && watchManifests(plugin, given, { resources: objects.resources, clock, log });
+      if (manifests) watched.push(manifests);
+      return manifests;
+    };
+    const policyOptions = (plugin: StaticPlugin): PolicyOptions => ({
+      manifests: manifestsOf(plugin),
       model: objects.resources.model,
       objects,
       resources: objects.resources,
@@ -57,8 +68,8 @@ export function setUpAdmission(options: SecurityOptions, parts: AdmissionParts):
       namespace: (name) => readers.namespace(name) ?? readers.fresh?.namespace(name),
       convert: webhookConversion(webhookClient),
     });
-    const webhookOptions = (credentials: WebhookCredentials | undefined): WebhookOptions => ({
-      ...policyOptions(),
+    const webhookOptions = (plugin: StaticPlugin, credentials: WebhookCredentials | undefined): WebhookOptions => ({
+      ...policyOptions(plugin),
       client: credentials ? newClient(credentials) : webhookClient,
       metrics: webhookMetrics,
     });
@@ -77,12 +88,15 @@ export function setUpAdmission(options: SecurityOptions, parts: AdmissionParts):
       features: options.features,
       others: {
         ...(objects.resources.find('admissionregistration.k8s.io', 'v1', 'mutatingadmissionpolicies') && {
-          MutatingAdmissionPolicy: () => mutatingAdmissionPolicy(policyOptions()),
+          MutatingAdmissionPolicy: () => mutatingAdmissionPolicy(policyOptions('MutatingAdmissionPolicy')),
         }),
-        MutatingAdmissionWebhook: () => mutatingAdmissionWebhook(webhookOptions(settings.mutatingWebhookCredentials)),
-        ValidatingAdmissionPolicy: () => validatingAdmissionPolicy(policyOptions()),
+        MutatingAdmissionWebhook: () =>
+          mutatingAdmissionWebhook(webhookOptions('MutatingAdmissionWebhook', settings.mutatingWebhookCredentials)),
+        ValidatingAdmissionPolicy: () => validatingAdmissionPolicy(policyOptions('ValidatingAdmissionPolicy')),
         ValidatingAdmissionWebhook: () =>
-          validatingAdmissionWebhook(webhookOptions(settings.validatingWebhookCredentials)),
+          validatingAdmissionWebhook(
+            webhookOptions('ValidatingAdmissionWebhook', settings.validatingWebhookCredentials),
+          ),
       },
       // Kubernetes reports RBAC escalation before validation errors.
       beforeValidation: escalationCheck(rbac, authorizer),
@@ -95,6 +109,7 @@ export function setUpAdmission(options: SecurityOptions, parts: AdmissionParts):
     plugins,
     close() {
       for (const client of clients) client.close();
+      for (const manifests of watched) manifests.stop();
     },
   };
 }

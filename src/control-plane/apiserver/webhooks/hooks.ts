@@ -1,4 +1,5 @@
 /** Compiles webhook configurations. */
+
 import type {
   MatchCondition,
   MutatingWebhook,
@@ -12,8 +13,11 @@ import { BOOL } from '../../../kube/cel/values/types.ts';
 import { mapSteps, type Steps } from '../../../lib/async/steps.ts';
 import { runSteps } from '../../../lib/async/time-slices.ts';
 import type { ObjectReader } from '../cache/object-reader.ts';
+import type { AdmissionRequest } from '../interfaces/admission.ts';
 import type { ServedResource, Stored } from '../interfaces/core.ts';
 import type { Expression } from '../policies/activation.ts';
+import type { StaticManifests } from '../static-admission/manifests.ts';
+import { isAdmissionConfiguration } from './plugins.ts';
 
 export interface Hook<W extends MutatingWebhook | ValidatingWebhook = MutatingWebhook | ValidatingWebhook> {
   readonly webhook: W;
@@ -34,11 +38,13 @@ type Configuration<W> = W extends MutatingWebhook ? MutatingWebhookConfiguration
 export class HookSource<W extends MutatingWebhook | ValidatingWebhook> {
   readonly #objects: ObjectReader;
   readonly #resource: ServedResource;
+  readonly #manifests: StaticManifests | undefined;
   readonly #compiled = new WeakMap<KubeObject, readonly Hook<W>[]>();
   #last: { readonly stored: readonly Stored[]; readonly hooks: readonly Hook<W>[] } | undefined;
 
   /** `resource` is mutatingwebhookconfigurations or validatingwebhookconfigurations, matching W. */
-  constructor(objects: ObjectReader, resource: string) {
+  constructor(objects: ObjectReader, resource: string, manifests?: StaticManifests) {
+    this.#manifests = manifests;
     const found = objects.resources.find('admissionregistration.k8s.io', 'v1', resource);
     if (!found) throw new Error(`the API server does not have ${resource}`);
     this.#objects = objects;
@@ -47,21 +53,36 @@ export class HookSource<W extends MutatingWebhook | ValidatingWebhook> {
 
   /** True if the cache is loaded and has no configuration. */
   get idle(): boolean {
+    if (this.#manifests?.objects().length) return false;
     const stored = this.#objects.stored(this.#resource);
     return !(stored instanceof Promise) && stored.length === 0;
   }
 
-  async hooks(): Promise<readonly Hook<W>[]> {
+  hooks({ target: { resource } }: AdmissionRequest): Promise<readonly Hook<W>[]> {
+    if (!this.#manifests) return this.#fromApi();
+    const { order } = this.#manifests;
+    const fromFiles = this.#manifests.objects().flatMap((object) => this.#hooksOf(object));
+    if (isAdmissionConfiguration(resource.group, resource.data.resource)) return Promise.resolve(fromFiles);
+    return this.#fromApi().then((fromApi) => {
+      const all = order === 'StaticLast' ? [...fromApi, ...fromFiles] : [...fromFiles, ...fromApi];
+      return order === 'ByName'
+        ? all.sort((a, b) => Number(a.configuration > b.configuration) - Number(a.configuration < b.configuration))
+        : all;
+    });
+  }
+
+  async #fromApi(): Promise<readonly Hook<W>[]> {
     const stored = await this.#objects.stored(this.#resource);
     if (this.#last?.stored !== stored) {
-      // Safe cast: decoded with the resource's schema.
-      const hooks = stored.flatMap(({ object }) => this.#hooksOf(object as Configuration<W>));
+      const hooks = stored.flatMap(({ object }) => this.#hooksOf(object));
       this.#last = { stored, hooks };
     }
     return this.#last.hooks;
   }
 
-  #hooksOf(configuration: Configuration<W>): readonly Hook<W>[] {
+  #hooksOf(object: KubeObject): readonly Hook<W>[] {
+    // Safe cast: decoded with the resource's schema.
+    const configuration = object as Configuration<W>;
     let hooks = this.#compiled.get(configuration);
     if (!hooks) {
       const seen = new Map<string, number>();

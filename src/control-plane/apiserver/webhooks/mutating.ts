@@ -35,13 +35,13 @@ interface Rounds {
  * https://kubernetes.io/docs/reference/access-authn-authz/extensible-admission-controllers/
  */
 export function mutatingAdmissionWebhook(options: WebhookOptions): AdmissionPlugin {
-  const source = new HookSource<MutatingWebhook>(options.objects, 'mutatingwebhookconfigurations');
+  const source = new HookSource<MutatingWebhook>(options.objects, 'mutatingwebhookconfigurations', options.manifests);
   return {
     name: NAME,
-    handles: handlesWebhooks(options.model.minor),
+    handles: handlesWebhooks(options),
     idle: () => source.idle,
     async admit(request, reinvocation) {
-      const hooks = await source.hooks();
+      const hooks = await source.hooks(request);
       if (hooks.length === 0) return;
       const rounds = roundsOf(reinvocation);
       if (reinvocation.again && !deepEqual(rounds.output, request.object)) changed(rounds);

@@ -11,13 +11,17 @@ import { handlesWebhooks, type WebhookOptions } from './plugins.ts';
  * https://kubernetes.io/docs/reference/access-authn-authz/extensible-admission-controllers/
  */
 export function validatingAdmissionWebhook(options: WebhookOptions): AdmissionPlugin {
-  const source = new HookSource<ValidatingWebhook>(options.objects, 'validatingwebhookconfigurations');
+  const source = new HookSource<ValidatingWebhook>(
+    options.objects,
+    'validatingwebhookconfigurations',
+    options.manifests,
+  );
   return {
     name: 'ValidatingAdmissionWebhook',
-    handles: handlesWebhooks(options.model.minor),
+    handles: handlesWebhooks(options),
     idle: () => source.idle,
     async validate(request) {
-      const hooks = await source.hooks();
+      const hooks = await source.hooks(request);
       if (hooks.length === 0) return;
       const attributes = await Attributes.of(request, options);
       const asked: Promise<void>[] = [];

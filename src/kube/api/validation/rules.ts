@@ -100,12 +100,20 @@ export function validator<T>(build: Build<T, Write<T>, undefined>): (object: T) 
   return (object) => run(object);
 }
 
+interface PacedValidator<T> {
+  (object: T, old?: T, version?: { readonly minor: Minor }): FieldError[] | Promise<FieldError[]>;
+  /** Validates a new object without yielding. */
+  atOnce(object: T, minor: Minor): FieldError[];
+}
+
 /** Like `writeValidator`, for rules that defer work: it yields to the event loop if that takes long. */
-export function pacedValidator<T>(
-  build: Build<T, Write<T>, undefined>,
-): (object: T, old?: T, version?: Pick<Write<T>, 'minor'>) => FieldError[] | Promise<FieldError[]> {
+export function pacedValidator<T>(build: Build<T, Write<T>, undefined>): PacedValidator<T> {
   const rule = define<T, Write<T>, undefined>(build);
-  return (object, old, version) => validatePaced(rule, object, { object, old, minor: version?.minor });
+  const paced = (object: T, old?: T, version?: { readonly minor: Minor }) =>
+    validatePaced(rule, object, { object, old, minor: version?.minor });
+  return Object.assign(paced, {
+    atOnce: (object: T, minor: Minor) => validate(rule, object, { object, old: undefined, minor }),
+  });
 }
 
 export function pacedUpdateValidator<T>(

@@ -19,6 +19,8 @@ export interface FileWatchOptions {
   readonly clock: Clock;
   /** The content to compare against. Default: the current content. */
   readonly text?: string;
+  /** Set if the path is a directory: returns its whole content. */
+  readonly readDirectory?: (path: string) => string;
   /** Exceptions go to `onError`. */
   onChange(text: string): void;
   /** Called for every failed read. */
@@ -30,14 +32,15 @@ export interface FileWatchOptions {
  * ConfigMap volumes). Does not keep the process alive.
  */
 export function watchFile(path: string, options: FileWatchOptions): WatchedFile {
-  const { clock } = options;
-  let known = digest(options.text ?? readBounded(path));
+  const { clock, readDirectory } = options;
+  const read = readDirectory ?? readBounded;
+  let known = digest(options.text ?? read(path));
   let stopped = false;
   let soon: Timer | undefined;
   const check = () => {
     if (stopped) return;
     try {
-      const text = readBounded(path);
+      const text = read(path);
       const found = digest(text);
       if (found === known) return;
       known = found;
@@ -49,8 +52,8 @@ export function watchFile(path: string, options: FileWatchOptions): WatchedFile 
   const name = basename(path);
   let watcher: FSWatcher | undefined;
   try {
-    watcher = watch(dirname(path), { persistent: false }, (_event, changed) => {
-      if (changed !== null && changed !== name && !changed.startsWith('..')) return;
+    watcher = watch(readDirectory ? path : dirname(path), { persistent: false }, (_event, changed) => {
+      if (!readDirectory && changed !== null && changed !== name && !changed.startsWith('..')) return;
       soon ??= clock.after(PAUSE, () => {
         soon = undefined;
         check();

@@ -1,6 +1,8 @@
 /** https://kubernetes.io/docs/reference/access-authn-authz/certificate-signing-requests/ */
-import { X509Certificate } from 'node:crypto';
+
+import { type KeyObject, X509Certificate } from 'node:crypto';
 import type { CertificateSigningRequest } from '../../../../kube/api/certificates/v1.gen.ts';
+import type { VersionAndGates } from '../../../../kube/api/feature-gates.ts';
 import { dns1123LabelProblems, dns1123SubdomainProblems } from '../../../../kube/api/machinery/names.ts';
 import {
   atLeast,
@@ -26,7 +28,6 @@ import {
   rules,
   type Update,
   validate,
-  validator,
   when,
   whenParent,
   withContext,
@@ -35,6 +36,8 @@ import type { FieldError } from '../../../../kube/schema/errors/field-error.ts';
 import { deepEqual } from '../../../../kube/schema/json/equal.ts';
 import { quote } from '../../../../kube/schema/messages/quote.ts';
 import { messageOf } from '../../../../lib/errors/message-of.ts';
+import type { Minor } from '../../../../lib/kubernetes-version.ts';
+import { mlDsaAlgorithm } from '../../../../lib/x509/ml-dsa.ts';
 import { parseCertificateRequest } from '../../../../lib/x509/x509.ts';
 
 type Request = CertificateSigningRequest;
@@ -65,15 +68,34 @@ const usages = [
   'timestamping',
 ];
 
-/** Parsing also verifies the request's signature. */
-function requestProblem(base64: string): string | undefined {
+/** The request's key, or why it is invalid. Parsing also verifies its signature. */
+function keyOf(base64: string, minor: Minor): KeyObject | string {
   try {
-    parseCertificateRequest(Buffer.from(base64, 'base64').toString('latin1'));
-    return undefined;
+    const { publicKey } = parseCertificateRequest(Buffer.from(base64, 'base64').toString('latin1'));
+    return minor < 38 && mlDsaAlgorithm(publicKey)
+      ? 'x509: cannot verify signature: algorithm unimplemented'
+      : publicKey;
   } catch (error) {
     return messageOf(error);
   }
 }
+
+const encrypting = ['data encipherment', 'decipher only', 'encipher only', 'key agreement', 'key encipherment'];
+const signing = ['cert sign', 'content commitment', 'crl sign', 'digital signature'];
+
+/** An ML-DSA key can only sign. */
+const mlDsaUsages = define<readonly string[]>(() => [
+  each(
+    invalidIf(
+      (usage) => encrypting.includes(usage),
+      `When using ML-DSA keys, the usages [${encrypting.join(' ')}] are not allowed`,
+    ),
+  ),
+  invalidIf(
+    (all) => !all.some((usage) => signing.includes(usage)),
+    `When using ML-DSA keys, at least one of [${signing.join(' ')}] usages are required`,
+  ),
+]);
 
 /** Reports the first label that has problems. */
 const everyLabel = (problems: (label: string) => readonly string[]): Rule<string> =>
@@ -107,14 +129,27 @@ export const signerName = define<string>(() =>
   ),
 );
 
-export const validateCertificateRequest = validator<Request>(() => ({
+/** The context is the result of `keyOf`. */
+const newRequest = define<Request, KeyObject | string, undefined>(() => ({
   spec: {
-    request: orEmpty(satisfies(requestProblem, (_, { request }) => request ?? null)),
-    usages: required([each(oneOf(...usages)), each(unique())]),
+    request: orEmpty(
+      satisfies(
+        (_request, _, key) => (typeof key === 'string' ? key : undefined),
+        (_, { request }) => request ?? null,
+      ),
+    ),
+    usages: required([
+      each(oneOf(...usages)),
+      each(unique()),
+      when((_usages, _, key) => typeof key !== 'string' && mlDsaAlgorithm(key), mlDsaUsages),
+    ]),
     signerName: required(firstError(notLegacy, signerName)),
     expirationSeconds: atLeast(600, 'may not specify a duration less than 600 seconds (10 minutes)'),
   },
 }));
+
+export const validateCertificateRequest = (request: Request, { minor }: VersionAndGates): FieldError[] =>
+  validate(newRequest, request, keyOf(request.spec?.request ?? '', minor));
 
 const block = /-----BEGIN ([^-]+)-----([^-]*(?:-(?!----)[^-]*)*)-----END \1-----/g;
 
