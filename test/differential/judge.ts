@@ -4,10 +4,11 @@ import { existsIn, type Minor } from '../../src/lib/kubernetes-version.ts';
 import { compare, type Difference, type Facts } from './facts.ts';
 import { inAllVersions } from './known/all-versions.ts';
 import { inEarlierVersions } from './known/earlier-versions.ts';
+import { inLaterVersions } from './known/later-versions.ts';
 import { type Context, type Expected, fits, type Known } from './known/rule.ts';
 import { wrongInOwnAnswer } from './own-answer.ts';
 
-export const known: readonly Known[] = [...inAllVersions, ...inEarlierVersions];
+export const known: readonly Known[] = [...inAllVersions, ...inEarlierVersions, ...inLaterVersions];
 
 export interface Verdict {
   /** The reasons for the known differences in the responses. */

@@ -68,6 +68,7 @@ import {
   type Selectors,
   unstoredResponse,
 } from './registry/targets.ts';
+import { deleteUnreadable, isUnsafeDelete, UNSAFE_DELETE_VERB } from './registry/unsafe-delete.ts';
 import { admitUnstored, prepareVirtual } from './registry/virtual.ts';
 import { groupResourceOf, type Write } from './registry/write.ts';
 import type { Resources } from './resources/resource-table.ts';
@@ -340,6 +341,10 @@ export class Core implements ApiCore {
     validateDeleteOptions(options);
     requireVerb(target, 'delete');
     if (target.subresource !== '' || this.#virtualOf(target)) throw errors.methodNotAllowed();
+    if (isUnsafeDelete(options, this.resources.model.minor)) {
+      await this.#authorize(context, target, UNSAFE_DELETE_VERB);
+      return deleteUnreadable(this.#registry.store, this.#write(context, target, options));
+    }
     warnOfOrphans(context, target, options);
     return this.#delete(context, target, options);
   }
@@ -367,6 +372,7 @@ export class Core implements ApiCore {
     requireVerb(target, 'deletecollection');
     validateListOptions(parameters, false);
     validateDeleteOptions(options);
+    isUnsafeDelete(options, this.resources.model.minor, true);
     if (this.#virtualOf(target)) throw errors.methodNotAllowed();
     warnOfOrphans(context, target, options);
     const list = await this.#list(target, parameters);

@@ -17,6 +17,9 @@ import type {
 import { StoreView } from '../../store/store-view.ts';
 import type { Provider } from './provider.ts';
 
+/** No configured provider can decrypt a stored value. */
+export class UndecryptableError extends Error {}
+
 /** A writer's plaintext and decoded value, passed through the store so that the value need not be decrypted. */
 class Known {
   readonly store: EncryptedStore;
@@ -152,7 +155,7 @@ export class EncryptedStore extends StoreView {
     const problem = (error: unknown): never => {
       const why = messageOf(error);
       this.#log.error({ key, error: why }, 'failed to decrypt data');
-      throw new Error(`unable to transform key "${key}": ${why}`);
+      throw new UndecryptableError(`unable to transform key "${key}": ${why}`);
     };
     try {
       const opened = this.#provider(key).decrypt(value, key);

@@ -77,6 +77,10 @@ export function deleteOptionsOfQuery(query: URLSearchParams = none): DeleteParam
     ...(Object.keys(preconditions).length > 0 && { preconditions }),
     gracePeriodSeconds: integerParameter(query, 'gracePeriodSeconds'),
     orphanDependents: booleanParameter(query, 'orphanDependents'),
+    ignoreStoreReadErrorWithClusterBreakingPotential: booleanParameter(
+      query,
+      'ignoreStoreReadErrorWithClusterBreakingPotential',
+    ),
     propagationPolicy: query.get('propagationPolicy') ?? undefined,
     dryRun: dryRun.length > 0 ? dryRun : undefined,
   };

@@ -295,8 +295,8 @@ const writes: Readonly<Record<'create' | 'update' | 'patch' | 'delete' | 'delete
   async delete(services, request, at) {
     const rep = representation(request, at.resource);
     const options = await deleteOptions(services, request, at);
-    const { gone, blank, stored } = await services.core.delete(request, at, options);
-    if (!gone || blank || returnsDeleted(at.resource)) {
+    const { gone, blank, unread, stored } = await services.core.delete(request, at, options);
+    if (!gone || blank || (!unread && returnsDeleted(at.resource))) {
       // With the legacy orphanDependents=false, 202 means that the object still exists.
       const status = !gone && options.orphanDependents === false ? 202 : 200;
       return respondStored(services, request, at, status, stored, rep);

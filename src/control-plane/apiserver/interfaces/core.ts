@@ -237,12 +237,16 @@ export interface DeleteParameters {
   readonly orphanDependents?: boolean;
   readonly propagationPolicy?: string;
   readonly dryRun?: readonly string[];
+  /** From 1.37: removes an object that cannot be decrypted or parsed, and no other. */
+  readonly ignoreStoreReadErrorWithClusterBreakingPotential?: boolean;
 }
 
 export interface DeleteResult {
   readonly gone: boolean;
   /** The last state, if the object was removed. */
   readonly stored: Stored;
+  /** The object could not be read, so `stored` is empty and the response is a Status. */
+  readonly unread?: true;
   /** `stored` is an empty object, which is returned for every kind. */
   readonly blank?: true;
 }

@@ -117,7 +117,8 @@ export function updatedMetadataProblems(
     found.push(...compared);
     if (domains) found.push(...finalizerProblems(meta));
   }
-  if (whole) found.push(...createdMetadataProblems(resource, meta, minor));
+  const isJobSince37 = minor !== undefined && minor >= 37 && resource.data.kind === 'Job' && !resource.custom;
+  if (whole && !isJobSince37) found.push(...createdMetadataProblems(resource, meta, minor));
   return found;
 }
 

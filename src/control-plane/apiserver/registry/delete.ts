@@ -67,7 +67,7 @@ export async function deleteObject(registry: Registry, write: Write, options: De
 }
 
 /** Kubernetes returns an empty object for a dry run that removes the garbage collector's finalizer. */
-function blank(storage: ServedResource, { key, revision }: Entry): DeleteResult {
+export function blank(storage: ServedResource, { key, revision }: Pick<Entry, 'key' | 'revision'>): DeleteResult {
   const gvk = { apiVersion: apiVersionOf(storage), kind: storage.data.kind };
   const { object } = decodeKind<KubeObject>(storage.schema, gvk, {}, { defaults: false });
   return { gone: true, blank: true, stored: { key, revision, object, json: Buffer.from(objectJson(object)) } };

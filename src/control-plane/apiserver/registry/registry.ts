@@ -47,6 +47,11 @@ export interface RegistryOptions {
 /** Builds the object to write from the current one, if any. Called again after a conflict. */
 export type MakeObject = (old: Entry | undefined) => Mutable<KubeObject> | Promise<Mutable<KubeObject>>;
 
+function clearDeletion({ metadata }: Mutable<KubeObject>): void {
+  metadata.deletionTimestamp = undefined;
+  metadata.deletionGracePeriodSeconds = undefined;
+}
+
 /** Names tried for a generateName. */
 const NAME_ATTEMPTS = 8;
 /** Maximum number of attempts of a write under contention. */
@@ -90,9 +95,7 @@ export class Registry {
 
   /** Takes ownership of `object`. */
   create(write: Write, object: Mutable<KubeObject>): Promise<Entry | Stored> {
-    const meta = object.metadata;
-    meta.deletionTimestamp = undefined;
-    meta.deletionGracePeriodSeconds = undefined;
+    clearDeletion(object);
     return this.#create(write, object);
   }
 
@@ -304,6 +307,7 @@ export class Registry {
         revisionOf(resourceVersion);
         // A new object has no resourceVersion.
         const bare = { ...object, metadata: metadata as typeof object.metadata };
+        if (this.#minor >= 37) clearDeletion(bare);
         try {
           return { stored: await this.#create({ ...write, target: { ...target, name: '' } }, bare), created: true };
         } catch (error) {

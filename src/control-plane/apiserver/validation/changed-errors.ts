@@ -60,6 +60,9 @@ export const changedErrors = (): readonly Change[] => [
     field: /conditions\[\d+\]\.status$/,
     ...required('value: "": supported values: "False", "True", "Unknown"'),
   },
+  { since: 37, field: /^rules\[\d+\]\.verbs$/, ...required('Required value') },
+  { since: 37, kind: 'HorizontalPodAutoscaler', field: /^spec\.maxReplicas$/, ...required('Required value') },
+  { since: 37, kind: 'PriorityLevelConfiguration', field: /\.type$/, ...required('Unsupported value: "":') },
   { since: 37, field: /^roleRef$/, ...reworded('cannot change roleRef', IMMUTABLE) },
   {
     since: 37,
@@ -95,6 +98,15 @@ export const changedErrors = (): readonly Change[] => [
     ...reworded(
       'previously negative)',
       'previously negative),`spec.schedulingGates` (only deletions of existing scheduling gates),`spec.nodeSelector` (only additions, and only while the pod has scheduling gates),`spec.affinity.nodeAffinity` (only while the pod has scheduling gates)',
+    ),
+  },
+  {
+    since: 37,
+    kind: 'Pod',
+    field: /\.allocatedResourcesStatus\[\d+\]\.name$/,
+    ...reworded(
+      "in a format 'claim:<claimName>/<request>' or 'claim:<claimName>' if request is empty",
+      "as 'claim:<claimName>/<requestName>' when container.resources.claims[*].request is set or 'claim:<claimName>' when it is empty",
     ),
   },
   { since: 38, kind: 'CSIDriver', field: /^spec\.attachedRequired$/, ...moved('', /attached/, 'attach') },

@@ -89,9 +89,11 @@ export interface Update<T> extends Write<T> {
 }
 
 /** A function that validates both creates and updates. */
-export function writeValidator<T>(build: Build<T, Write<T>, undefined>): (object: T, old?: T) => FieldError[] {
+export function writeValidator<T>(
+  build: Build<T, Write<T>, undefined>,
+): (object: T, old?: T, version?: { readonly minor: Minor }) => FieldError[] {
   const rule = define<T, Write<T>, undefined>(build);
-  return (object, old) => validate(rule, object, { object, old });
+  return (object, old, version) => validate(rule, object, { object, old, minor: version?.minor });
 }
 
 /** A function that validates an object by itself. It ignores further arguments. */
@@ -129,9 +131,11 @@ function validatePaced<T, C>(rule: Rule<T, C, undefined>, value: T, context: C):
   return cursor.finished ? cursor.errors : runSteps(cursor.finish());
 }
 
-export function updateValidator<T>(build: Build<T, Update<T>, undefined>): (object: T, old: T) => FieldError[] {
+export function updateValidator<T>(
+  build: Build<T, Update<T>, undefined>,
+): (object: T, old: T, version?: { readonly minor: Minor }) => FieldError[] {
   const rule = define<T, Update<T>, undefined>(build);
-  return (object, old) => validate(rule, object, { object, old });
+  return (object, old, version) => validate(rule, object, { object, old, minor: version?.minor });
 }
 
 /** A rule as a function that appends to a list of errors, for code that validates by hand. */

@@ -131,7 +131,7 @@ export const job = defineTemplated<Job>(specTemplate, {
     updateSpec<Job>(job, old);
   },
   validateUpdate: (job, old, context) => {
-    const found = withoutTolerated(validateJobUpdate(job, old), old.spec.template.spec, context);
+    const found = withoutTolerated(validateJobUpdate(job, old, context), old.spec.template.spec, context);
     return withImmutableJobTemplate(found, job, old, context);
   },
   subresources: { status: { prepareForUpdate: updateJobStatus, validateUpdate: validateJobStatusUpdate } },

@@ -89,10 +89,18 @@ export const volumeAttributesClass = define<VolumeAttributesClass>({
 const TOKENS_IN_ATTRIBUTES =
   'spec.serviceAccountTokenInSecrets is unset; if supported by this CSI driver, set to true to prevent possible logging of tokens in volume attributes';
 
-/** Defaults preventPodSchedulingIfMissing, or drops it where its feature is off. */
 function applyGates({ spec }: Mutable<CSIDriver>, { minor }: StrategyContext): void {
-  if (isOnByDefault('VolumeLimitScaling', minor)) spec.preventPodSchedulingIfMissing ??= false;
-  else delete spec.preventPodSchedulingIfMissing;
+  if (!isOnByDefault('VolumeLimitScaling', minor)) delete spec.preventPodSchedulingIfMissing;
+}
+
+function setDriverDefaults({ spec }: Mutable<CSIDriver>): void {
+  spec.attachRequired ??= true;
+  spec.podInfoOnMount ??= false;
+  if (!spec.volumeLifecycleModes?.length) spec.volumeLifecycleModes = ['Persistent'];
+  spec.storageCapacity ??= false;
+  spec.fsGroupPolicy ??= 'ReadWriteOnceWithFSType';
+  spec.requiresRepublish ??= false;
+  spec.seLinuxMount ??= false;
 }
 
 export const csiDriver = define<CSIDriver>({
@@ -110,15 +118,16 @@ export const csiDriver = define<CSIDriver>({
     const silent = !spec.tokenRequests?.length || spec.serviceAccountTokenInSecrets !== undefined;
     return silent || deepEqual(spec.tokenRequests, old?.spec.tokenRequests) ? [] : [TOKENS_IN_ATTRIBUTES];
   },
-  setDefaults: ({ spec }) => {
-    spec.attachRequired ??= true;
-    spec.podInfoOnMount ??= false;
-    if (!spec.volumeLifecycleModes?.length) spec.volumeLifecycleModes = ['Persistent'];
-    spec.storageCapacity ??= false;
-    spec.fsGroupPolicy ??= 'ReadWriteOnceWithFSType';
-    spec.requiresRepublish ??= false;
-    spec.seLinuxMount ??= false;
-  },
+  setDefaults: setDriverDefaults,
+  since: [
+    37,
+    {
+      setDefaults: (driver) => {
+        setDriverDefaults(driver);
+        driver.spec.preventPodSchedulingIfMissing ??= false;
+      },
+    },
+  ],
   tableCells: (driver, now) => {
     const { spec } = driver;
     return [

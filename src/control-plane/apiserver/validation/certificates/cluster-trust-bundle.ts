@@ -1,4 +1,5 @@
 /** https://kubernetes.io/docs/reference/access-authn-authz/certificate-signing-requests/#cluster-trust-bundles */
+
 import type { ClusterTrustBundle } from '../../../../kube/api/certificates/v1.gen.ts';
 import { bundleNamePrefix } from '../../../../kube/api/helpers/pod-certificates.ts';
 import { dns1123SubdomainProblems } from '../../../../kube/api/machinery/names.ts';
@@ -8,6 +9,7 @@ import { type FieldError, fieldErrors, isFull, type Path } from '../../../../kub
 import type { Steps } from '../../../../lib/async/steps.ts';
 import { getOrCreate } from '../../../../lib/collections/get-or-create.ts';
 import { certificateIn, type PemBlock, pemBlocks } from '../../../../lib/x509/pem-blocks.ts';
+import { masked } from '../../metadata/names.ts';
 import { signerName } from './certificates.ts';
 
 const MAX_BUNDLE_BYTES = 1 << 20;
@@ -51,7 +53,15 @@ function* anchorErrors(text: string, path: Path): Steps<FieldError[]> {
 }
 
 export const validateClusterTrustBundle = pacedValidator<ClusterTrustBundle>(() => ({
-  metadata: { name: optional(satisfies((name, _, { object }) => bundleNameProblems(name, object.spec.signerName))) },
+  metadata: {
+    // A stored bundle may have any, because earlier releases did not check it.
+    generateName: optional(
+      satisfies((prefix, _, { object, old }) =>
+        prefix === old?.metadata.generateName ? [] : bundleNameProblems(masked(prefix, true), object.spec.signerName),
+      ),
+    ),
+    name: optional(satisfies((name, _, { object }) => bundleNameProblems(name, object.spec.signerName))),
+  },
   spec: {
     signerName: [
       optional(signerName),

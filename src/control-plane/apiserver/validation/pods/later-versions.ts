@@ -3,6 +3,7 @@
 import type { PodSpec } from '../../../../kube/api/core/v1.gen.ts';
 import type { VersionAndGates } from '../../../../kube/api/feature-gates.ts';
 import { quantityOf } from '../../../../kube/api/helpers/pod-resources.ts';
+import { countSet } from '../../../../kube/api/validation/constraints.ts';
 import {
   type FieldError,
   fieldErrors,
@@ -16,8 +17,11 @@ import { ADDS_SYS_ADMIN } from './pod-security.ts';
 
 type Errors = readonly FieldError[];
 
+/** Beside another source, an image is reported as a whole. */
 const withoutReference = (spec: PodSpec | undefined): number[] =>
-  (spec?.volumes ?? []).flatMap(({ image }, i) => (image && !image.reference ? i : []));
+  (spec?.volumes ?? []).flatMap(({ name: _, image, ...others }, i) =>
+    image && !image.reference && countSet(others) === 0 ? i : [],
+  );
 
 /** A template's image volumes need a reference, unless the stored template lacks one too. */
 export function missingImageReferences(

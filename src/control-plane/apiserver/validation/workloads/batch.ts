@@ -19,6 +19,7 @@ import {
   whenParent,
 } from '../../../../kube/api/validation/rules.ts';
 import { deepEqual } from '../../../../kube/schema/json/equal.ts';
+import { baselineMinor } from '../../../../lib/kubernetes-version.ts';
 import { goPodSpec, goValue } from '../shared/go-value.ts';
 import { jobSpec } from './job-spec.ts';
 import { compileSelector, selectedTemplate } from './workloads.ts';
@@ -76,7 +77,8 @@ const longestHostname = ({ metadata, spec: { completionMode, completions = 0 } }
   completionMode === 'Indexed' && completions > 0 ? `${metadata.name || ''}-${completions - 1}` : undefined;
 
 const job = define<Job, Write<Job>>(() => [
-  { spec: [generatedSelector, ownSpec] },
+  // From 1.37, an update does not check the generated selector again.
+  { spec: [whenParent((_, { old, minor = baselineMinor }) => !old || minor < 37, generatedSelector), ownSpec] },
   at(
     'metadata.name',
     derived(
