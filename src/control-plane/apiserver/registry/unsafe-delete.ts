@@ -57,7 +57,7 @@ export async function deleteUnreadable(store: Store, { target, storage, dryRun }
   if (result && !result.ok) throw errors.conflict(resource, target.name, MODIFIED);
   return {
     ...blank(target.resource, { key, revision: result?.revision ?? found.modRevision }),
-    blank: false,
+    blank: undefined,
     unread: true,
   };
 }
