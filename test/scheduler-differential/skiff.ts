@@ -8,9 +8,8 @@ import { explainPlacement, type NodeResult } from '../../src/control-plane/sched
 import type { PluginFactory, QueuedPodInfo } from '../../src/control-plane/scheduler/framework/types.ts';
 import { createProfile } from '../../src/control-plane/scheduler/profile.ts';
 import { compileProfile } from '../../src/control-plane/scheduler/runtime/schedule-pod.ts';
-import { startScheduler } from '../../src/control-plane/scheduler/scheduler.ts';
+import { type SchedulerOptions, startScheduler } from '../../src/control-plane/scheduler/scheduler.ts';
 import { pods } from '../../src/kube/api/core/v1.gen.ts';
-import { defaultGates } from '../../src/kube/api/feature-gates.ts';
 import { keyOf } from '../../src/kube/client/store.ts';
 import { seededRandom } from '../../src/lib/seeded-random.ts';
 import { type TestCluster, testClusterAt } from '../support/controller-cluster.ts';
@@ -108,10 +107,10 @@ export class Skiff extends Cluster {
       { name: 'DynamicResources', args: { filterTimeout: '10s' } },
     ];
     const read = parseSchedulerConfiguration(configurationText({ profiles: [{ ...profile, pluginConfig }] }));
-    const options = {
+    const options: Partial<SchedulerOptions> = {
       configuration: { ...read, profiles: read.profiles.map((one) => follower.extend(one)) },
       liveness: follower.liveness,
-      gates: defaultGates(PEER_MINOR),
+      minor: PEER_MINOR,
       random: seededRandom(1),
     };
     const skiff = new Skiff(

@@ -1,4 +1,3 @@
-import { isOnByDefault } from '../../kube/api/feature-gates.ts';
 import type { KubeObject, ResourceType } from '../../kube/api/machinery/resource.ts';
 import type { InformerFactory, InformerOptions } from '../../kube/client/informer.ts';
 import { DefaultSelectors } from './cache/default-selectors.ts';
@@ -22,7 +21,7 @@ export function createHandle(
   onEvent: OnEvent,
 ): SharedHandle {
   const volumes = new VolumeCache(informers, onEvent);
-  const devices = new DeviceCache(informers, onEvent, isOnByDefault('DRADeviceTaintRules', given.minor));
+  const devices = new DeviceCache(informers, onEvent, given.minor);
   const selectors = new DefaultSelectors(informers, onEvent);
   const sources = new Set([...volumes.sources, ...devices.sources, ...selectors.sources]);
   const informer = <T extends KubeObject>(type: ResourceType<T>, options?: InformerOptions) => {

@@ -7,7 +7,7 @@ import { MAX_REGEXP_ELEMENTS, REGEXP_PROBLEM } from './devices.ts';
 import { CelQuantity, parseSemver } from './library/numbers.ts';
 import type { Program } from './program.ts';
 import { withRegExpBudget } from './values/regexp.ts';
-import { CelError, display, EntryMap, type Value, valueType } from './values/values.ts';
+import { ArrayList, CelError, display, EntryMap, type Value, valueType } from './values/values.ts';
 
 const nothing = EntryMap.of([]);
 
@@ -34,7 +34,9 @@ function byDomain(entries: readonly (readonly [string, Value])[], driver: string
   return new Domains(new Map(Array.from(domains, ([domain, own]) => [domain, [domain, EntryMap.of(own)]])));
 }
 
-function attributeValue({ int, bool, string, version }: DeviceAttribute): Value {
+function attributeValue({ int, bool, string, version, ints, bools, strings, versions }: DeviceAttribute): Value {
+  const list = ints?.map(comparable) ?? bools ?? strings ?? versions?.map((one) => attributeValue({ version: one }));
+  if (list) return list.find((item) => item instanceof CelError) ?? new ArrayList(list);
   if (version === undefined && int !== undefined) return comparable(int);
   if (version === undefined) return bool ?? string ?? new CelError('unsupported attribute value');
   const semver = parseSemver(version);

@@ -2,11 +2,13 @@
  * CEL device selectors for DRA.
  * https://kubernetes.io/docs/concepts/scheduling-eviction/dynamic-resource-allocation/
  */
+import { getOrCreate } from '../../lib/collections/get-or-create.ts';
 import { LruMap } from '../../lib/collections/lru-map.ts';
+import { type Minor, newestMinor } from '../../lib/kubernetes-version.ts';
 import { estimateCost } from './cost/cost.ts';
 import type { Estimate } from './cost/estimate.ts';
 import { objectOfTypes } from './declarations/object-types.ts';
-import { kubernetesEnvironment } from './library/kubernetes.ts';
+import { environmentIn } from './library/kubernetes.ts';
 import { QUANTITY_TYPE } from './library/numbers.ts';
 import { cachedBytes, compileUncached, type Program } from './program.ts';
 import { bindingMacros } from './syntax/macros.ts';
@@ -28,7 +30,7 @@ const ANY: CelType = { ...DYN, name: 'any' };
 const attributes = mapOf(STRING, mapOf(STRING, ANY));
 const capacity = mapOf(STRING, mapOf(STRING, QUANTITY_TYPE));
 
-const environment = kubernetesEnvironment.extend({
+const declarations = {
   objects: [
     objectOfTypes(
       'kubernetes.DRADevice',
@@ -37,13 +39,16 @@ const environment = kubernetesEnvironment.extend({
   ],
   variables: { device: structType('kubernetes.DRADevice') },
   macros: bindingMacros,
-});
+};
+
+const environments = new Map<Minor, ReturnType<typeof environmentIn>>();
 
 /** Maximum sizes by path. */
 const sizes = new Map<string, number>([
   ['device', 0],
   ['device.driver', MAX_DOMAIN],
   ['device.allowMultipleAllocations', 1],
+  ['device.attributes.@values.@values.@items', MAX_ATTRIBUTE],
   ...['attributes', 'capacity'].flatMap((field): [string, number][] => [
     [`device.${field}`, MAX_ENTRIES],
     [`device.${field}.@keys`, MAX_DOMAIN],
@@ -67,7 +72,9 @@ export function compileDeviceSelector(expression: string): CompiledSelector {
   return selector;
 }
 
-function compileSelector(expression: string): CompiledSelector {
+/** Like `compileDeviceSelector`, without the cache and with only the functions of a version. */
+export function compileSelector(expression: string, minor = newestMinor): CompiledSelector {
+  const environment = getOrCreate(environments, minor, () => environmentIn(minor).extend(declarations));
   const compiled = withRegExpBudget(MAX_REGEXP_ELEMENTS, () => compileUncached(expression, environment));
   if (!compiled) return { problem: REGEXP_PROBLEM };
   if ('issues' in compiled) return { problem: `compilation failed: ${compiled.issues}` };
@@ -79,9 +86,9 @@ function compileSelector(expression: string): CompiledSelector {
 }
 
 function bounded(path: readonly string[]): Estimate | undefined {
-  const [device, field, values, id] = path;
+  const [device, field, values, id, ...inner] = path;
   // Attributes selected by name have the same size bound as those selected by index.
   const named = field === 'attributes' && values === '@values' && id !== undefined && !id.startsWith('@');
-  const max = sizes.get(named && path.length === 4 ? `${device}.${field}.@values.@values` : path.join('.'));
+  const max = sizes.get((named ? [device, field, values, '@values', ...inner] : path).join('.'));
   return max === undefined ? undefined : { min: 0, max };
 }

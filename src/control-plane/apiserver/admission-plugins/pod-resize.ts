@@ -1,4 +1,5 @@
 import type { Node, Pod } from '../../../kube/api/core/v1.gen.ts';
+import { withExtraResources } from '../../../kube/api/helpers/extra-resources.ts';
 import { podTotals, quantityOf, type ResourceList } from '../../../kube/api/helpers/pod-resources.ts';
 import { ApiError } from '../../../kube/api/machinery/errors.ts';
 import { deepEqual } from '../../../kube/schema/json/equal.ts';
@@ -34,7 +35,7 @@ export function podResizeValidator(
           `pod resize is only supported on linux nodes, node ${quote(nodeName)} is ${quote(os)}`,
         );
       if (minor >= 38 && deepEqual(requestsOf(pod), requestsOf(oldObjectOf<Pod>(request)))) return;
-      const short = missing(podTotals(pod.spec, 'requests'), node.status?.allocatable ?? {});
+      const short = missing(podTotals(withExtraResources(pod).spec, 'requests'), node.status?.allocatable ?? {});
       if (short.length > 0)
         throw because(request, 'NodeCapacity', `node didn't have enough allocatable resources: ${short.join('; ')}`);
     },

@@ -4,6 +4,7 @@
  */
 
 import type { Container, Pod } from '../../../kube/api/core/v1.gen.ts';
+import { extraResourcesOf } from '../../../kube/api/helpers/extra-resources.ts';
 import { isSidecar } from '../../../kube/api/helpers/pod-containers.ts';
 import { podTotals } from '../../../kube/api/helpers/pod-resources.ts';
 import { isPodReady, podCondition } from '../../../kube/api/helpers/pod-status.ts';
@@ -94,8 +95,9 @@ export function utilizationRatio(
   };
 }
 
-function requestOf({ metadata, spec }: Pod, resource: string, container: string | undefined, minor: Minor): bigint {
-  const { name } = metadata;
+function requestOf(pod: Pod, resource: string, container: string | undefined, minor: Minor): bigint {
+  const { spec } = pod;
+  const { name } = pod.metadata;
   const whole = spec.resources?.requests?.[resource];
   // From 1.38 a pod-level request counts without the pod's overhead, and only for its own resource.
   if (container === undefined && minor >= 38 && whole !== undefined) return quantityMilliValue(whole);
@@ -108,13 +110,19 @@ function requestOf({ metadata, spec }: Pod, resource: string, container: string 
   const all: readonly Container[] = [...spec.containers, ...sidecars];
   const counted = container === undefined ? all : all.filter((one) => one.name === container);
   if (counted.length === 0) throw new Error(`container ${container} not found in Pod ${name}`);
-  return sum(
-    counted.map((one) => {
-      const request = one.resources?.requests?.[resource];
-      if (request === undefined)
-        throw new Error(`missing request for ${resource} in container ${one.name} of Pod ${name}`);
-      return quantityMilliValue(request);
-    }),
+  // Devices may bring a resource. A container has what its devices offer, and the pod has each device once.
+  const extra = container === undefined ? extraResourcesOf(pod)?.requests : extraResourcesOf(pod, container)?.limits;
+  return (
+    quantityMilliValue(extra?.[resource] ?? '0') +
+    sum(
+      counted.map((one) => {
+        const request =
+          one.resources?.requests?.[resource] ?? (extraResourcesOf(pod, one.name)?.limits[resource] && '0');
+        if (request === undefined)
+          throw new Error(`missing request for ${resource} in container ${one.name} of Pod ${name}`);
+        return quantityMilliValue(request);
+      }),
+    )
   );
 }
 

@@ -51,6 +51,7 @@ function deviceResult({ request, device, share }: Choice): DeviceRequestAllocati
     ...(tolerations?.length && { tolerations }),
     ...(bindingConditions?.length && { bindingConditions }),
     ...(bindingFailureConditions?.length && { bindingFailureConditions }),
+    ...(device.skipNodeOperations?.length && { skipNodeOperations: device.skipNodeOperations }),
     ...(share && { shareID: share.id }),
     ...(share?.consumed.size && {
       consumedCapacity: Object.fromEntries(Array.from(share.consumed, ([name, q]) => [name, formatQuantity(q)])),

@@ -5,6 +5,7 @@ import type { NodeInfo } from '../cache/node-info.ts';
 import type { DeviceAllocator } from './allocator.ts';
 import { isOverdue, readiness } from './binding-conditions.ts';
 import { extendedResourceClaim, type Mappings, type ResourceClasses } from './extended-resources.ts';
+import { canSkip } from './pools.ts';
 
 /** A pod's unallocated claims. They depend only on which extended resources a node has in its allocatable. */
 interface PendingClaims {
@@ -101,6 +102,8 @@ export class Attempt {
   #isUsable(claim: ResourceClaim, node: Node): boolean {
     if (!claim.status.allocation) return true;
     if (this.#reachable.get(claim)?.(node) === false) return false;
+    const { results = [] } = claim.status.allocation.devices;
+    if (!results.every(({ skipNodeOperations }) => canSkip(node, skipNodeOperations))) return false;
     const ready = readiness(claim);
     return ready === true || (ready === false && !isOverdue(claim, this.#options.overdue));
   }

@@ -129,3 +129,13 @@ export async function writeMappings(
     .resource(pods)
     .patch(metadata.namespace ?? '', metadata.name, { type: 'strategic', body }, { subresource: 'status' });
 }
+
+/** Tells the kubelet and quotas what the pod's devices take from the node. An empty list clears an earlier attempt's. */
+export async function writeExtraResources(
+  client: Client,
+  { metadata: { namespace = '', name, uid } }: Pod,
+  extraNodeAllocatableResources: Pod['status']['extraNodeAllocatableResources'] = [],
+): Promise<void> {
+  const body = { metadata: { uid }, status: { extraNodeAllocatableResources } };
+  await client.resource(pods).patch(namespace, name, { type: 'merge', body }, { subresource: 'status' });
+}

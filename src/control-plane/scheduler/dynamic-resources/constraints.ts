@@ -9,15 +9,38 @@ import type { Request } from './requests.ts';
 export const covers = ({ requests }: DeviceConstraint, { name, parent }: Request): boolean =>
   !requests?.length || requests.includes(name) || requests.includes(parent);
 
-/** The type and value of the attribute that a constraint compares; undefined if the device lacks it. */
-export function comparedValue(constraint: DeviceConstraint, { pool, spec }: PoolDevice): string | undefined {
+/** The typed values of the attribute that a constraint compares; undefined if the device lacks it. */
+export function comparedValues(
+  constraint: DeviceConstraint,
+  { pool, spec }: PoolDevice,
+): readonly string[] | undefined {
   const attribute = attributeOf(spec, constraint.matchAttribute ?? constraint.distinctAttribute ?? '', pool.driver);
-  return attribute && JSON.stringify(attribute);
+  if (!attribute) return undefined;
+  const { int, ints, bool, bools, string, strings, version, versions } = attribute;
+  const typed = (type: string, values: unknown) =>
+    values === undefined ? [] : [values].flat().map((value) => `${type} ${value}`);
+  return [
+    ...typed('int', int ?? ints),
+    ...typed('bool', bool ?? bools),
+    ...typed('string', string ?? strings),
+    ...typed('version', version ?? versions),
+  ];
 }
 
-/** Whether two devices with these values may be in one claim. */
-export const areCompatible = ({ matchAttribute }: DeviceConstraint, value: string, other: string): boolean =>
-  (value === other) === (matchAttribute !== undefined);
+/**
+ * What a constraint knows after one more device: the values that all devices share for matchAttribute, or those that
+ * any has for distinctAttribute. Undefined if the device's `own` values violate it.
+ */
+export function valuesAfter(
+  { matchAttribute }: DeviceConstraint,
+  before: readonly string[] | undefined,
+  own: readonly string[],
+): readonly string[] | undefined {
+  if (!before) return own;
+  const common = own.filter((value) => before.includes(value));
+  if (matchAttribute !== undefined) return common.length > 0 ? common : undefined;
+  return common.length > 0 ? undefined : [...before, ...own];
+}
 
 /** Looks up a qualified name. The driver's own attributes may omit the domain. */
 function attributeOf({ attributes = {} }: Device, name: string, driver: string) {

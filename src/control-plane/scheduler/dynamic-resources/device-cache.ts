@@ -1,4 +1,5 @@
 import type { Pod } from '../../../kube/api/core/v1.gen.ts';
+import { isOnByDefault } from '../../../kube/api/feature-gates.ts';
 import { selectsPool } from '../../../kube/api/helpers/device-taint-rules.ts';
 import { isForExtendedResources } from '../../../kube/api/helpers/resource-claims.ts';
 import {
@@ -16,6 +17,7 @@ import { AssumeCache } from '../../../kube/client/assume-cache.ts';
 import type { Informer, InformerFactory } from '../../../kube/client/informer.ts';
 import { keyOf } from '../../../kube/client/store.ts';
 import { deepEqual } from '../../../kube/schema/json/equal.ts';
+import { baselineMinor } from '../../../lib/kubernetes-version.ts';
 import { ObjectWaiters } from '../cache/object-waiters.ts';
 import type { OnEvent } from '../cache/volume-cache.ts';
 import { AllocatedDevices } from './allocated-devices.ts';
@@ -29,7 +31,7 @@ const BY_POD = 'pod with extended resources';
 /** The scheduler's view of devices, including its assumed allocations. */
 export class DeviceCache {
   readonly claims: AssumeCache<ResourceClaim>;
-  readonly pools = new ResourcePools();
+  readonly pools: ResourcePools;
   readonly allocated = new AllocatedDevices();
   /** Waiters for a claim's update, by key. */
   readonly watchers = new ObjectWaiters();
@@ -42,14 +44,15 @@ export class DeviceCache {
   readonly #onEvent: OnEvent;
   readonly #removeHandlers: (() => void)[];
 
-  constructor(informers: InformerFactory, onEvent: OnEvent, hasTaintRules = false) {
+  constructor(informers: InformerFactory, onEvent: OnEvent, minor = baselineMinor) {
+    this.pools = new ResourcePools(minor);
     this.#onEvent = onEvent;
     const claims = informers.informer(resourceclaims).addIndex(BY_POD, podOfExtendedResources);
     // Registered before the handler below, so that it sees the new state.
     this.claims = new AssumeCache(claims);
     this.#classes = informers.informer(deviceclasses);
     const slices = informers.informer(resourceslices);
-    const rules = hasTaintRules ? informers.informer(devicetaintrules) : undefined;
+    const rules = isOnByDefault('DRADeviceTaintRules', minor) ? informers.informer(devicetaintrules) : undefined;
     const setSlice = (slice: ResourceSlice) => this.pools.set(withRuleTaints(slice, rules?.store.list() ?? []));
     const onRule = (...versions: readonly DeviceTaintRule[]) => {
       for (const slice of slices.store.list())

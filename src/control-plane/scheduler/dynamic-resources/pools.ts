@@ -1,7 +1,13 @@
 import type { Node, NodeSelector } from '../../../kube/api/core/v1.gen.ts';
 import { compileNodeSelector, type NodeMatcher } from '../../../kube/api/helpers/node-affinity.ts';
-import type { CounterSet, Device, ResourceSlice } from '../../../kube/api/resource/v1.gen.ts';
-import { maxInt64 } from '../../../kube/schema/json/int64.ts';
+import type {
+  CounterSet,
+  Device,
+  DeviceRequestAllocationResult,
+  ResourceSlice,
+} from '../../../kube/api/resource/v1.gen.ts';
+import { compareInt64, maxInt64 } from '../../../kube/schema/json/int64.ts';
+import { baselineMinor, type Minor } from '../../../lib/kubernetes-version.ts';
 import { deviceName } from './allocated-devices.ts';
 
 /** A device in a ResourceSlice, with its location. */
@@ -13,6 +19,8 @@ export interface PoolDevice {
   /** Its node, or the nodes that can reach it. Neither is set for all nodes. */
   readonly nodeName: string | undefined;
   readonly nodeSelector: NodeSelector | undefined;
+  /** The calls to the driver that the kubelet omits for it. */
+  readonly skipNodeOperations?: ResourceSlice['spec']['skipNodeOperations'];
 }
 
 /** The devices that a node can reach. */
@@ -39,12 +47,28 @@ export class ResourcePools {
   readonly #local = new Map<string, Set<Pool>>();
   readonly #shared = new Set<Pool>();
   readonly #known = new WeakMap<Node, { readonly version: number; readonly devices: NodeDevices }>();
+  /** Pools with devices that take CPU, memory or storage from their node. */
+  readonly #usingNodes = new Set<Pool>();
+  readonly #minor: Minor;
   #version = 0;
+
+  constructor(minor = baselineMinor) {
+    this.#minor = minor;
+  }
+
+  get hasNodeResources(): boolean {
+    return this.#usingNodes.size > 0;
+  }
+
+  /** What an allocated device takes from its node. */
+  nodeResourcesOf({ driver, pool, device }: DeviceRequestAllocationResult): Device['nodeAllocatableResources'] {
+    return this.#pools.get(`${driver}/${pool}`)?.nodeResources.get(device);
+  }
 
   set(slice: ResourceSlice): void {
     const { driver, pool } = slice.spec;
     const id = `${driver}/${pool.name}`;
-    const known = this.#pools.get(id) ?? new Pool(driver, pool.name);
+    const known = this.#pools.get(id) ?? new Pool(driver, pool.name, this.#minor);
     this.#pools.set(id, known);
     known.set(slice);
     this.#file(known);
@@ -73,7 +97,8 @@ export class ResourcePools {
     const conditional: PoolDevice[] = [];
     const unusable: UnusablePool[] = [];
     for (const pool of pools) {
-      const own = pool.on(node);
+      const near = pool.on(node);
+      const own = typeof near === 'object' ? near.filter((device) => canSkip(node, device.skipNodeOperations)) : near;
       if (typeof own === 'string') unusable.push({ id: pool.id, why: own });
       else if (own) (own.some(({ spec }) => spec.bindingConditions) ? conditional : devices).push(...own);
     }
@@ -91,8 +116,14 @@ export class ResourcePools {
     for (const name of pool.filed) this.#local.set(name, (this.#local.get(name) ?? new Set()).add(pool));
     if (pool.isShared) this.#shared.add(pool);
     else this.#shared.delete(pool);
+    if (pool.nodeResources.size > 0) this.#usingNodes.add(pool);
+    else this.#usingNodes.delete(pool);
   }
 }
+
+/** An older kubelet would wait for a driver that the node need not have. */
+export const canSkip = ({ status }: Node, operations: readonly string[] | undefined): boolean =>
+  !operations?.length || !!status.declaredFeatures?.includes('DRAOptionalNodeOperations');
 
 const byName = (a: Pool, b: Pool): number => compare(a.driver, b.driver) || compare(a.name, b.name);
 const compare = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0);
@@ -108,12 +139,15 @@ interface SliceEntry {
 export class Pool {
   readonly driver: string;
   readonly name: string;
+  readonly minor: Minor;
   /** The node names under which `ResourcePools` indexes it. */
   filed: readonly string[] = [];
   readonly #slices = new Map<string, ResourceSlice>();
   #contents: Contents | undefined;
+  #nodeResources: ReadonlyMap<string, Device['nodeAllocatableResources']> | undefined;
 
-  constructor(driver: string, name: string) {
+  constructor(driver: string, name: string, minor: Minor) {
+    this.minor = minor;
     this.driver = driver;
     this.name = name;
   }
@@ -121,11 +155,24 @@ export class Pool {
   set(slice: ResourceSlice): void {
     this.#slices.set(slice.metadata.name, slice);
     this.#contents = undefined;
+    if (this.#nodeResources?.size || slice.spec.devices?.some(usesNode)) this.#nodeResources = undefined;
   }
 
   delete(slice: string): void {
     this.#slices.delete(slice);
     this.#contents = undefined;
+    if (this.#nodeResources?.size) this.#nodeResources = undefined;
+  }
+
+  /** By device name. A newer generation overrides an older one. */
+  get nodeResources(): ReadonlyMap<string, Device['nodeAllocatableResources']> {
+    this.#nodeResources ??= new Map(
+      [...this.#slices.values()]
+        .sort((a, b) => compareInt64(a.spec.pool.generation, b.spec.pool.generation))
+        .flatMap(({ spec }) => spec.devices?.filter(usesNode) ?? [])
+        .map((device) => [device.name, device.nodeAllocatableResources]),
+    );
+    return this.#nodeResources;
   }
 
   /** `driver/pool`. */
@@ -175,6 +222,8 @@ export class Pool {
   }
 }
 
+const usesNode = (device: Device): boolean => device.nodeAllocatableResources !== undefined;
+
 interface Contents {
   readonly isComplete: boolean;
   /** Whether every counter that devices consume is defined exactly once. */
@@ -211,7 +260,7 @@ function readDevices(pool: Pool, { spec }: ResourceSlice): SliceEntry {
     const { nodeName, nodeSelector } = isEach ? device : spec;
     const name = deviceName({ driver: spec.driver, pool: spec.pool.name, device: device.name });
     return {
-      device: { name, spec: device, pool, nodeName, nodeSelector },
+      device: { name, spec: device, pool, nodeName, nodeSelector, skipNodeOperations: spec.skipNodeOperations },
       reaches: isEach ? nodeMatcher(device) : reaches,
     };
   });

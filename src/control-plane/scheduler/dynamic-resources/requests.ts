@@ -70,7 +70,7 @@ function readRequest(
     );
   }
   const all = near.devices.filter(
-    (device) => isSelected(request, device) && consumedCapacity(device.spec, spec.capacity, []),
+    (device) => isSelected(request, device) && consumedCapacity(device, spec.capacity, []),
   );
   return { ...request, all, count: all.length };
 }

@@ -1,7 +1,7 @@
 import { getOrCreate } from '../../../lib/collections/get-or-create.ts';
 import type { AllocatedDevices } from './allocated-devices.ts';
 import type { Choice, ClaimAllocation } from './allocation-result.ts';
-import { comparedValue } from './constraints.ts';
+import { comparedValues } from './constraints.ts';
 import { consumedCapacity } from './consumable-capacity.ts';
 import type { PoolDevice } from './pools.ts';
 import { isSelected, isTolerated, type Request } from './requests.ts';
@@ -141,7 +141,7 @@ function equivalenceClass(device: PoolDevice, claims: readonly ClaimRequests[]):
   const isFit = (request: Request): boolean =>
     isSelected(request, device) &&
     isTolerated(request, device) &&
-    consumedCapacity(spec, request.spec.capacity, []) !== undefined;
+    consumedCapacity(device, request.spec.capacity, []) !== undefined;
   let fits: boolean[];
   try {
     fits = requests.map(isFit);
@@ -150,6 +150,6 @@ function equivalenceClass(device: PoolDevice, claims: readonly ClaimRequests[]):
     if (error instanceof AllocationError) return name;
     throw error;
   }
-  const values = claims.map(({ constraints }) => constraints.map((constraint) => comparedValue(constraint, device)));
+  const values = claims.map(({ constraints }) => constraints.map((constraint) => comparedValues(constraint, device)));
   return JSON.stringify([fits, values, spec.consumesCounters && [pool.id, spec.consumesCounters]]);
 }

@@ -1,7 +1,7 @@
 import type { DeviceConstraint } from '../../../kube/api/resource/v1.gen.ts';
 import { getOrCreate } from '../../../lib/collections/get-or-create.ts';
 import type { AllocatedDevices, Amounts } from './allocated-devices.ts';
-import { areCompatible, comparedValue, covers } from './constraints.ts';
+import { comparedValues, covers, valuesAfter } from './constraints.ts';
 import { consumedCapacity } from './consumable-capacity.ts';
 import { type Counters, countersAfter, freeCounters, isInUse } from './counters.ts';
 import type { Pool, PoolDevice } from './pools.ts';
@@ -29,8 +29,8 @@ export interface Selection {
   readonly consumed: Amounts;
   /** The counters of the device's pool that this choice changed. */
   readonly counters: Counters | undefined;
-  /** For each constraint of the claim, the device's value; undefined if the constraint does not cover the request. */
-  readonly values: readonly (string | undefined)[];
+  /** For each constraint of the claim, `valuesAfter` this device; undefined while it has covered no request. */
+  readonly values: readonly (readonly string[] | undefined)[];
 }
 
 /** Decides whether a selection can take one more device, given the devices that other claims hold. */
@@ -65,7 +65,7 @@ export class SelectionRules {
     }
 
     const matches = (request.all !== undefined || isSelected(request, device)) && isTolerated(request, device);
-    const consumed = matches && consumedCapacity(spec, request.spec.capacity, used);
+    const consumed = matches && consumedCapacity(device, request.spec.capacity, used);
     if (!consumed) return undefined;
     // A device consumes its shared counters once, however many requests use it.
     const draws = isFirstUse && !!spec.consumesCounters?.length && !isInUse(allocated, device);
@@ -96,16 +96,12 @@ function constrainedValues(
   request: Request,
   device: PoolDevice,
 ): Selection['values'] | undefined {
-  const values: (string | undefined)[] = [];
+  const values = previous?.claim === claim ? [...previous.values] : [];
   for (const [i, constraint] of claim.constraints.entries()) {
     if (!covers(constraint, request)) continue;
-    const value = comparedValue(constraint, device);
-    if (value === undefined) return undefined;
-    for (let other = previous; other?.claim === claim; other = other.previous) {
-      const known = other.values[i];
-      if (known !== undefined && !areCompatible(constraint, value, known)) return undefined;
-    }
-    values[i] = value;
+    const own = comparedValues(constraint, device);
+    values[i] = own && valuesAfter(constraint, values[i], own);
+    if (!values[i]) return undefined;
   }
   return values;
 }

@@ -7,7 +7,7 @@ import { type Evaluate, selects } from './selectors.ts';
 function sharedDevice() {
   const spec = { name: 'dev-0' };
   return (driver: string, evaluate: Evaluate) => {
-    const pool = new Pool(driver, 'n1');
+    const pool = new Pool(driver, 'n1', 36);
     const device = { name: `${driver}/n1/dev-0`, spec, pool, nodeName: 'n1', nodeSelector: undefined };
     return selects([selector('device.driver == "gpu.example.com"')], device, 'class gpu', evaluate);
   };

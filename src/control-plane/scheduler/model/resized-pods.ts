@@ -4,6 +4,7 @@
  * https://kubernetes.io/docs/tasks/configure-pod-container/resize-container-resources/
  */
 import type { Container, ContainerStatus, Pod, ResourceRequirements } from '../../../kube/api/core/v1.gen.ts';
+import { withExtraResources } from '../../../kube/api/helpers/extra-resources.ts';
 import { maxResources } from '../../../kube/api/helpers/pod-resources.ts';
 import { podRequests, type Resources } from '../../../kube/api/helpers/resource-amounts.ts';
 import type { PodInfo } from './pod-info.ts';
@@ -14,11 +15,14 @@ const mayBeResized = ({ metadata: { generation = 1, deletionTimestamp } }: Pod):
 
 /** The pod with its effective requests; the same object if they are unchanged. */
 export function withEffectiveRequests(info: PodInfo): PodInfo {
-  if (!mayBeResized(info.pod)) return info;
-  const pod = effective(info.pod);
+  const hasExtra = info.pod.status.extraNodeAllocatableResources !== undefined;
+  if (!hasExtra && !mayBeResized(info.pod)) return info;
+  const pod = mayBeResized(info.pod) ? effective(info.pod) : withExtraResources(info.pod);
   const [requests, nonZero] = [podRequests(pod), podRequests(pod, true)];
   // An init container's request can hide a resize from one total and not from the other.
-  return isSame(requests, info.requests) && isSame(nonZero, info.nonZero) ? info : { ...info, requests, nonZero };
+  return !hasExtra && isSame(requests, info.requests) && isSame(nonZero, info.nonZero)
+    ? info
+    : { ...info, requests, nonZero };
 }
 
 /** Only CPU and memory can be resized. */
@@ -35,7 +39,7 @@ export function isScaledDown(before: Pod, after: Pod): boolean {
 export const heldRequests = (pod: Pod): Resources => podRequests(effective(pod, true));
 
 function effective(pod: Pod, ignoresSpec = false): Pod {
-  const { spec, status } = pod;
+  const { spec, status } = withExtraResources(pod);
   const isInfeasible = status.conditions?.some(
     ({ type, reason }) => type === 'PodResizePending' && reason === 'Infeasible',
   );

@@ -6,8 +6,14 @@ import { timeSlices } from '../../../lib/async/time-slices.ts';
 import { newUid } from '../../../lib/uid.ts';
 import { DeviceAllocator, SELECTORS_TIMED_OUT, TIMED_OUT } from '../dynamic-resources/allocator.ts';
 import { Attempt } from '../dynamic-resources/attempt.ts';
-import { deallocateClaim, deleteClaim, unreserveClaim } from '../dynamic-resources/claim-writes.ts';
+import {
+  deallocateClaim,
+  deleteClaim,
+  unreserveClaim,
+  writeExtraResources,
+} from '../dynamic-resources/claim-writes.ts';
 import { delegate, type ResourceClasses } from '../dynamic-resources/extended-resources.ts';
+import { deviceResourceRefusal, sharingProblem, withDeviceResources } from '../dynamic-resources/node-resource-fit.ts';
 import { bindClaims } from '../dynamic-resources/pre-bind.ts';
 import { AllocationError } from '../dynamic-resources/selectors.ts';
 import { stepLimit, timeLimit } from '../dynamic-resources/time-limit.ts';
@@ -17,6 +23,8 @@ import type { CycleState } from '../model/cycle-state.ts';
 import type { PodInfo } from '../model/pod-info.ts';
 
 const plugin = 'DynamicResources';
+/** The key of the pod with the resources that its devices take from the chosen node. */
+const PLACED = `${plugin}/placed`;
 /** Alternatives that a request may have: the API's FirstAvailableDeviceRequestMaxSize. */
 const MAX_ALTERNATIVES = 8;
 
@@ -32,6 +40,7 @@ const events: AnyPlugin['events'] = [
   'Node/Add',
   'Node/UpdateLabel',
   'Node/UpdateAllocatable',
+  'Node/UpdateDeclaredFeature',
   'ResourceClaim/Add',
   'ResourceClaim/Update',
   'ResourceSlice/Add',
@@ -61,7 +70,8 @@ export function dynamicResources(
     recorder,
     log,
     minor,
-  }: Pick<Handle, 'client' | 'clock' | 'devices' | 'recorder' | 'log' | 'minor'>,
+    cache,
+  }: Pick<Handle, 'client' | 'clock' | 'devices' | 'recorder' | 'log' | 'minor' | 'cache'>,
   { filterTimeoutMs, bindingTimeoutMs }: DynamicResourcesArgs,
 ): AnyPlugin {
   const timeoutMs = filterTimeoutMs || Number.POSITIVE_INFINITY;
@@ -88,7 +98,7 @@ export function dynamicResources(
       if (typeof own === 'string') return refuse(own);
       const extended = extendedOf(info, devices);
       if (own.length === 0 && extended.size === 0) return 'Skip';
-      const problem = claimProblem(own, devices);
+      const problem = claimProblem(own, devices) ?? sharingProblem(pod, own, devices.pools);
       if (problem) return refuse(problem);
       const allocator = new DeviceAllocator({
         pools: devices.pools,
@@ -110,11 +120,16 @@ export function dynamicResources(
       state.write(plugin, attempt);
       return undefined;
     },
-    filter(state, _pod, node) {
+    filter(state, info, node) {
       try {
         const attempt = attemptOf(state);
         const reason = attempt?.allocateOn(node);
-        if (!attempt || reason === undefined) return undefined;
+        if (!attempt) return undefined;
+        if (reason === undefined) {
+          const placed = withDeviceResources(info, attempt, devices.pools, node.name);
+          const refusal = placed && deviceResourceRefusal(placed, node);
+          return typeof refusal === 'string' ? refuse(refusal) : refusal;
+        }
         if (timeouts.has(reason)) attempt.timeouts++;
         return timeouts.get(reason) ?? refuse(reason);
       } catch (error) {
@@ -157,8 +172,15 @@ export function dynamicResources(
       }
     },
     normalize: (scores) => normalizeByMaximum(scores, false),
-    reserve(state, { pod }, { name }) {
+    reserve(state, info, { name }) {
+      const { pod } = info;
       const attempt = attemptOf(state);
+      const placed = attempt && withDeviceResources(info, attempt, devices.pools, name);
+      if (placed) {
+        state.write(PLACED, placed.pod);
+        cache.forget(pod);
+        cache.assume(placed, name);
+      }
       if (attempt?.timeouts) {
         const message = `${attempt.timeouts} node(s) were left out: ${TIMED_OUT} (${REMEDY})`;
         recorder.event(pod, 'Warning', 'DeviceSearchTimedOut', message, { action: 'Scheduling' });
@@ -176,6 +198,9 @@ export function dynamicResources(
     async preBind(state, { pod }, { name }, signal) {
       const attempt = attemptOf(state);
       if (attempt) await bindClaims({ client, clock, devices, recorder, bindingTimeoutMs }, attempt, pod, name, signal);
+      // Last, when the nomination has been written: the retry after a conflict with it would charge a quota twice.
+      const extra = state.read<Pod>(PLACED)?.status.extraNodeAllocatableResources;
+      if (extra ?? pod.status.extraNodeAllocatableResources) await writeExtraResources(client, pod, extra);
     },
   };
 }

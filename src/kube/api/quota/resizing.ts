@@ -1,12 +1,23 @@
 import { compareQuantities } from '../../schema/scalars/quantity.ts';
 import type { Container, ContainerStatus, Pod, PodSpec } from '../core/v1.gen.ts';
-import type { ResourceList } from '../helpers/pod-resources.ts';
+import { extraResourcesOf } from '../helpers/extra-resources.ts';
+import { addResources, podTotals, quantityOf, type ResourceList } from '../helpers/pod-resources.ts';
+
+/** What quota charges for a pod, including what its devices take from the node. */
+export function chargedTotals(pod: Pod, kind: 'requests' | 'limits'): ResourceList {
+  const extra = extraResourcesOf(pod)?.[kind];
+  if (!extra) return podTotals(effectiveSpec(pod), kind);
+  const added = Object.entries(extra).filter(([name]) => !quantityOf(pod.spec.resources?.[kind] ?? {}, name));
+  const wanted = addResources(podTotals(pod.spec, kind), Object.fromEntries(added));
+  // Containers that share a device each report its resources, so their status counts only once the spec has changed.
+  return (pod.metadata.generation ?? 1) > 1 ? most(wanted, podTotals(effectiveSpec(pod), kind)) : wanted;
+}
 
 /**
  * The spec that quota charges during an in-place resize: the maximum of desired, allocated and actual resources.
  * https://kubernetes.io/docs/tasks/configure-pod-container/resize-container-resources/
  */
-export function effectiveSpec({ spec, status }: Pod): PodSpec {
+function effectiveSpec({ spec, status }: Pod): PodSpec {
   const states = new Map<string, ContainerStatus>();
   for (const one of [...(status?.containerStatuses ?? []), ...(status?.initContainerStatuses ?? [])])
     if (one.resources) states.set(one.name, one);

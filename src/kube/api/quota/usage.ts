@@ -8,12 +8,12 @@ import {
   quantityValue,
 } from '../../schema/scalars/quantity.ts';
 import type { Container, PersistentVolumeClaim, Pod, ResourceQuotaSpec, Service } from '../core/v1.gen.ts';
-import { podTotals, type ResourceList } from '../helpers/pod-resources.ts';
+import type { ResourceList } from '../helpers/pod-resources.ts';
 import { storageClassOf } from '../helpers/storage-class.ts';
 import { type GroupResource, groupResourceName, type KubeObject } from '../machinery/resource.ts';
 import type { ResourceClaim } from '../resource/v1.gen.ts';
 import { isNative } from '../validation/resources.ts';
-import { effectiveSpec } from './resizing.ts';
+import { chargedTotals } from './resizing.ts';
 import { isInScope, requirementsOf } from './scopes.ts';
 
 /*
@@ -100,14 +100,13 @@ function podUsage(pod: Pod): Record<string, string> {
   // A terminal pod counts only towards count/pods.
   if (pod.status?.phase === 'Succeeded' || pod.status?.phase === 'Failed') return {};
   const usage: Record<string, string> = { pods: '1' };
-  const spec = effectiveSpec(pod);
-  for (const [name, quantity] of Object.entries(podTotals(spec, 'requests'))) {
+  for (const [name, quantity] of Object.entries(chargedTotals(pod, 'requests'))) {
     const byItself =
       name === 'cpu' || name === 'memory' || name === 'ephemeral-storage' || name.startsWith('hugepages-');
     if (byItself) usage[name] = quantity;
     usage[`requests.${name}`] = quantity;
   }
-  for (const [name, quantity] of Object.entries(podTotals(spec, 'limits'))) {
+  for (const [name, quantity] of Object.entries(chargedTotals(pod, 'limits'))) {
     if (name === 'cpu' || name === 'memory' || name === 'ephemeral-storage') usage[`limits.${name}`] = quantity;
   }
   return usage;

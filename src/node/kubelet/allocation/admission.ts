@@ -1,4 +1,5 @@
 import type { Node, Pod } from '../../../kube/api/core/v1.gen.ts';
+import { containerWithExtra, withExtraResources } from '../../../kube/api/helpers/extra-resources.ts';
 import { HostPortSet, hostPortsOf } from '../../../kube/api/helpers/host-ports.ts';
 import { requiredNodes } from '../../../kube/api/helpers/node-affinity.ts';
 import { podTotals } from '../../../kube/api/helpers/pod-resources.ts';
@@ -25,7 +26,7 @@ export interface AdmissionFailure {
  */
 export function checkNode(pod: Pod, others: readonly Pod[], node: Node): AdmissionFailure | undefined {
   const requested = noResources();
-  for (const other of others) addTo(requested, withoutDra(podRequests(withActual(other)), other));
+  for (const other of others) addTo(requested, withoutDra(podRequests(withExtraResources(withActual(other))), other));
   return (
     checkOs(pod, 'linux') ??
     checkResources(nodeRequests(pod), node, { requested, pods: others.length }) ??
@@ -52,7 +53,7 @@ export function checkOs({ metadata, spec }: Pod, os: string): AdmissionFailure |
 }
 
 /** What the pod takes from the node's allocatable resources. */
-export const nodeRequests = (pod: Pod): Resources => withoutDra(podRequests(pod), pod);
+export const nodeRequests = (pod: Pod): Resources => withoutDra(podRequests(withExtraResources(pod)), pod);
 
 /** An extended resource that a ResourceClaim provides is not taken from the node's allocatable. */
 function withoutDra(requests: Resources, { status }: Pod): Resources {
@@ -134,8 +135,10 @@ function withActual(pod: Pod): Pod {
     const granted = container.resources?.requests;
     if (!actual || !granted) return container;
     const requests: Record<string, string> = { ...granted };
+    // The actual requests include those of devices, which the pod's total has already.
+    const expected = containerWithExtra(pod, container).resources?.requests ?? {};
     for (const [name, amount] of Object.entries(actual)) {
-      if (Object.hasOwn(requests, name) && compareQuantities(amount, requests[name] ?? '0') <= 0) continue;
+      if (Object.hasOwn(requests, name) && compareQuantities(amount, expected[name] ?? '0') <= 0) continue;
       requests[name] = amount;
       changed = true;
     }

@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import type { Pod } from '../../../kube/api/core/v1.gen.ts';
+import { withExtraResources } from '../../../kube/api/helpers/extra-resources.ts';
 import { podQosClass } from '../../../kube/api/helpers/pod-qos.ts';
 import { podTotals } from '../../../kube/api/helpers/pod-resources.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
@@ -123,7 +124,8 @@ export class PodCgroups {
       const limits = this.#enforced(pod, podLimits(pod));
       const hugePages = hugePageLimits(
         hasHugetlbController(this.#fs.mount) ? hugePagePools() : [],
-        podTotals(pod.spec, 'limits'),
+        // Huge pages have equal requests and limits, and devices may add a size that no container has.
+        { ...podTotals(pod.spec, 'limits'), ...podTotals(withExtraResources(pod).spec, 'requests') },
       );
       try {
         await this.#driver.create(this.#name(pod), { ...limits, ...this.#pids, swap: this.#swap, hugePages });

@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { PodSpec, ResourceRequirements } from '../../../kube/api/core/v1.gen.ts';
 import { qosClass } from '../../../kube/api/helpers/pod-qos.ts';
 import { container, pod } from '../container/fixtures.testing.ts';
+import { linuxResources } from '../runtime/container-resources.ts';
 import { containerResources, cpuShares, oomScoreAdjustment, podResources } from './resources.ts';
 
 const GIB = 1024 ** 3;
@@ -97,4 +98,22 @@ it.each([
   const p = pod({ containers: [c] });
   expect(containerResources(p, c, GIB)).toMatchObject({ memoryLimitInBytes: bytes, cpuQuota });
   expect(podResources(p).memoryLimit).toBe(bytes);
+});
+
+it("adds what a pod's devices take from the node to its cgroup and to those of its containers", () => {
+  const limited = container('a', { resources: { requests: { cpu: '100m' }, limits: { cpu: '200m' } } });
+  const extra = { cpu: '2', memory: '1Gi' };
+  const extraNodeAllocatableResources = [
+    { containerName: '', requests: extra, limits: extra },
+    { containerName: 'a', limits: extra },
+  ];
+  const withDevice = { ...pod({ containers: [limited] }), status: { extraNodeAllocatableResources } };
+  expect(podResources(withDevice)).toEqual({
+    cpuRequest: 2100,
+    cpuLimit: 2200,
+    memoryRequest: 2 ** 30,
+    memoryLimit: undefined,
+  });
+  const own = linuxResources(withDevice, limited, { capacity: 2 ** 33, swap: undefined, hugePages: [] });
+  expect([own.cpuShares, own.cpuQuota, own.memoryLimitInBytes]).toEqual([102, 220_000, undefined]);
 });

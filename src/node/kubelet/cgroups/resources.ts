@@ -1,4 +1,5 @@
 import type { Pod } from '../../../kube/api/core/v1.gen.ts';
+import { withExtraResources } from '../../../kube/api/helpers/extra-resources.ts';
 import { type AnyContainer, isSidecar } from '../../../kube/api/helpers/pod-containers.ts';
 import { podQosClass } from '../../../kube/api/helpers/pod-qos.ts';
 import { containerTotals, podTotals } from '../../../kube/api/helpers/pod-resources.ts';
@@ -13,9 +14,10 @@ export interface PodResources {
   readonly memoryLimit: number | undefined;
 }
 
-export function podResources({ spec }: Pod): PodResources {
-  const requests = podTotals(spec, 'requests');
-  const limits = podTotals(spec, 'limits');
+export function podResources(pod: Pod): PodResources {
+  const { spec } = pod;
+  const requests = podTotals(withExtraResources(pod).spec, 'requests');
+  const limits = podTotals(withExtraResources(pod, 'limits').spec, 'limits');
   const containers = [...(spec.initContainers ?? []), ...spec.containers];
   const isLimited = (resource: 'cpu' | 'memory', value: (text: string | undefined) => number): boolean =>
     value(spec.resources?.limits?.[resource]) > 0 ||

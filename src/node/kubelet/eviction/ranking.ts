@@ -1,4 +1,5 @@
 import type { Pod } from '../../../kube/api/core/v1.gen.ts';
+import { containerWithExtra, withExtraResources } from '../../../kube/api/helpers/extra-resources.ts';
 import { podTotals, quantityOf } from '../../../kube/api/helpers/pod-resources.ts';
 import { quantityUnits } from '../../../kube/schema/scalars/quantity.ts';
 import { amount, type MetThreshold } from './thresholds.ts';
@@ -20,7 +21,7 @@ export interface ContainerUsage {
 }
 
 const request = (pod: Pod, resource: string): number => {
-  const text = quantityOf(podTotals(pod.spec, 'requests'), resource);
+  const text = quantityOf(podTotals(withExtraResources(pod).spec, 'requests'), resource);
   return quantityUnits(text);
 };
 
@@ -93,12 +94,12 @@ export function exceededStorageLimit(
       return { signal: 'emptydirfs.limit', message };
     }
   }
-  const whole = quantityOf(podTotals(pod.spec, 'limits'), 'ephemeral-storage');
+  const whole = quantityOf(podTotals(withExtraResources(pod, 'limits').spec, 'limits'), 'ephemeral-storage');
   if (whole !== undefined && usage.disk > quantityUnits(whole)) {
     const message = `Pod ephemeral local storage usage exceeds the total limit of containers ${whole}. `;
     return { signal: 'ephemeralpodfs.limit', message };
   }
-  for (const { name, resources } of pod.spec.containers) {
+  for (const { name, resources } of pod.spec.containers.map((one) => containerWithExtra(pod, one))) {
     const limit = resources?.limits?.['ephemeral-storage'];
     const used = usage.containers.find((c) => c.name === name)?.disk ?? 0;
     if (limit === undefined || quantityUnits(limit) === 0 || used <= quantityUnits(limit)) continue;

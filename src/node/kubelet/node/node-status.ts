@@ -100,6 +100,7 @@ export interface NodeObservation {
 
 /** Node declared features (KEP-5328). The API requires them sorted. */
 const declaredFeatures = (minor: Minor) => [
+  ...(minor >= 38 ? ['DRAExtraNodeAllocatableResources', 'DRAOptionalNodeOperations'] : []),
   'ExtendWebSocketsToKubelet',
   'InPlacePodLevelResourcesVerticalScaling',
   'InPlacePodVerticalScalingInitContainers',

@@ -1,4 +1,5 @@
 import type { ContainerStatus, Pod, PodStatus, ResourceRequirements } from '../../../kube/api/core/v1.gen.ts';
+import { withExtraResources } from '../../../kube/api/helpers/extra-resources.ts';
 import type { AnyContainer } from '../../../kube/api/helpers/pod-containers.ts';
 import { podTotals } from '../../../kube/api/helpers/pod-resources.ts';
 import { quantityMillis } from '../../../kube/schema/scalars/quantity.ts';
@@ -64,8 +65,12 @@ export function podResourcesStatus(
   phase: PodStatus['phase'],
   actual: PodLimits | undefined,
 ): Pick<PodStatus, 'allocatedResources' | 'resources'> {
-  const requests = podTotals(pod.spec, 'requests');
-  const granted = { ...pod.spec.resources, requests, limits: podTotals(pod.spec, 'limits') };
+  const requests = podTotals(withExtraResources(pod).spec, 'requests');
+  const granted = {
+    ...pod.spec.resources,
+    requests,
+    limits: podTotals(withExtraResources(pod, 'limits').spec, 'limits'),
+  };
   const resources = phase === 'Running' && actual ? ofGroup(pod.spec.resources ?? {}, requests, actual) : granted;
   return {
     ...(Object.keys(requests).length > 0 && { allocatedResources: requests }),

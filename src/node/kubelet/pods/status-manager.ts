@@ -68,10 +68,11 @@ export class StatusManager {
     );
     // A terminal phase is final, whoever set it.
     const { phase, reason, message } = endedElsewhere(pod, entry.status) ? pod.status : entry.status;
-    const { resourceClaimStatuses, extendedResourceClaimStatus } = pod.status;
+    const { resourceClaimStatuses, extendedResourceClaimStatus, extraNodeAllocatableResources } = pod.status;
     const claims = {
       ...(resourceClaimStatuses && { resourceClaimStatuses }),
       ...(extendedResourceClaimStatus && { extendedResourceClaimStatus }),
+      ...(extraNodeAllocatableResources && { extraNodeAllocatableResources }),
     };
     return {
       ...pod,

@@ -1,4 +1,5 @@
 import type { Pod } from '../../../kube/api/core/v1.gen.ts';
+import { containerWithExtra } from '../../../kube/api/helpers/extra-resources.ts';
 import type { AnyContainer } from '../../../kube/api/helpers/pod-containers.ts';
 import { podQosClass } from '../../../kube/api/helpers/pod-qos.ts';
 import { quantityUnits } from '../../../kube/schema/scalars/quantity.ts';
@@ -24,7 +25,8 @@ export interface CpuPlacement {
 }
 
 /** A container's cgroup settings, for its creation and for a resize. */
-export function linuxResources(pod: Pod, container: AnyContainer, node: NodeMemory): LinuxContainerResources {
+export function linuxResources(pod: Pod, specified: AnyContainer, node: NodeMemory): LinuxContainerResources {
+  const container = containerWithExtra(pod, specified);
   const base = containerResources(pod, container, node.capacity);
   const hugePages = hugePageLimits(node.hugePages, { ...pod.spec.resources?.limits, ...container.resources?.limits });
   const hugepageLimits = Object.entries(hugePages).map(([pageSize, limit]) => ({ pageSize, limit }));

@@ -94,6 +94,7 @@ export function simulatedNode({ name, address, zone, group, minor }: NodeSpec, n
       conditions: conditionsOf(group, now),
       // Neither resizes of pod-level resources nor restart rules are simulated.
       declaredFeatures: [
+        ...(minor >= 38 ? ['DRAExtraNodeAllocatableResources', 'DRAOptionalNodeOperations'] : []),
         'InPlacePodVerticalScalingInitContainers',
         ...(minor >= 38 ? ['InPlacePodVerticalScalingMemoryBackedVolumes', 'PodCertificateMLDSA'] : []),
       ],

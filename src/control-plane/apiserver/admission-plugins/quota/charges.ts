@@ -9,6 +9,7 @@ import {
   quotaNameMatches,
   usageOf,
 } from '../../../../kube/api/quota/usage.ts';
+import { deepEqual } from '../../../../kube/schema/json/equal.ts';
 import {
   addQuantities,
   compareQuantities,
@@ -22,6 +23,7 @@ import type { AdmissionRequest } from '../../interfaces/admission.ts';
 const growing: ReadonlySet<string> = new Set([
   '/pods/',
   '/pods/resize',
+  '/pods/status',
   '/services/',
   '/persistentvolumeclaims/',
   '/persistentvolumeclaims/status',
@@ -40,12 +42,18 @@ export const groupResourceOf = ({ target: { resource } }: AdmissionRequest): Gro
 
 const isPod = ({ group, resource }: GroupResource) => group === '' && resource === 'pods';
 
-/** Apart from a resize, a pod update matters only if its new deadline moves the pod into another quota scope. */
-export const isNeutralPodUpdate = (request: AdmissionRequest): boolean =>
-  isPod(groupResourceOf(request)) &&
-  request.operation === 'UPDATE' &&
-  request.target.subresource === '' &&
-  isTerminating(objectOf<Pod>(request)) === isTerminating(oldObjectOf<Pod>(request));
+/**
+ * Apart from a resize, a pod update matters only if its new deadline moves the pod into another quota scope, or if its
+ * status gains the resources that its devices take from the node.
+ */
+export function isNeutralPodUpdate(request: AdmissionRequest): boolean {
+  if (request.operation !== 'UPDATE' || !isPod(groupResourceOf(request))) return false;
+  const [pod, old] = [objectOf<Pod>(request), oldObjectOf<Pod>(request)];
+  if (request.target.subresource !== 'status')
+    return request.target.subresource === '' && isTerminating(pod) === isTerminating(old);
+  const extra = pod.status?.extraNodeAllocatableResources;
+  return !extra || deepEqual(extra, old.status.extraNodeAllocatableResources);
+}
 
 /** The entries of a quota's limits that apply to the request's object; none if it is outside the quota's scopes. */
 export function limitsOn(request: AdmissionRequest, { spec, status }: ResourceQuota): readonly string[] {
@@ -94,8 +102,8 @@ export function charge(request: AdmissionRequest, quota: ResourceQuota): Resourc
   const column = (of: typeof lines, key: 'requested' | 'used' | 'limited' | 'total'): ResourceList =>
     Object.fromEntries(of.map((line) => [line.resource, line[key]]));
   const over = lines.filter(({ total, limited }) => compareQuantities(total, limited) > 0);
-  // A status update reports what has been allocated already, so it is recorded even beyond the limit.
-  if (over.length > 0 && request.target.subresource !== 'status') {
+  // A claim's status reports what has been allocated already, so it is recorded even beyond the limit.
+  if (over.length > 0 && (request.target.subresource !== 'status' || isPod(groupResourceOf(request)))) {
     const figures = (['requested', 'used', 'limited'] as const).map(
       (key) => `${key}: ${describeResources(column(over, key))}`,
     );

@@ -66,7 +66,11 @@ function keepObservedGenerations(pod: Mutable<Pod>, old: Pod): void {
 
 /** A client that predates DRA omits these, and the pod could then not release its devices. An explicit [] clears the list. */
 function keepClaimStatuses({ status }: Mutable<Pod>, old: Pod): void {
-  for (const field of ['resourceClaimStatuses', 'extendedResourceClaimStatus'] as const) {
+  for (const field of [
+    'resourceClaimStatuses',
+    'extendedResourceClaimStatus',
+    'extraNodeAllocatableResources',
+  ] as const) {
     if (old.status[field] && !asGiven(status, field)) Object.assign(status, { [field]: old.status[field] });
   }
 }

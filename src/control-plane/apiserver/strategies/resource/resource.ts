@@ -9,12 +9,20 @@ import type {
   ResourceClaimTemplate,
   ResourceSlice,
 } from '../../../../kube/api/resource/v1.gen.ts';
+import type { FieldError } from '../../../../kube/schema/errors/field-error.ts';
 import { quote } from '../../../../kube/schema/messages/quote.ts';
 import { formatTime } from '../../../../kube/schema/scalars/time.ts';
 import type { Minor } from '../../../../lib/kubernetes-version.ts';
 import { checkClaimPermissions } from '../../validation/devices/claim-permissions.ts';
 import { checkAdminRequests, checkAdminResults } from '../../validation/devices/device-admin-access.ts';
-import { strictClaim, strictClaimTemplate, strictSlice } from '../../validation/devices/later-versions.ts';
+import {
+  earlierClaim,
+  earlierClaimTemplate,
+  earlierClass,
+  strictClaim,
+  strictClaimTemplate,
+  strictSlice,
+} from '../../validation/devices/later-versions.ts';
 import {
   deviceKey,
   validateDeviceClass,
@@ -29,6 +37,14 @@ import { withoutDistinctAttribute, withoutDroppedCounters } from '../../validati
 import { age, nameAndAge } from '../shared/cells.ts';
 import { define } from '../shared/define.ts';
 import { countsChanges, keepStatus, updateOnlyStatus } from '../shared/spec-and-status.ts';
+
+type Found = FieldError[] | Promise<FieldError[]>;
+
+/** Before 1.38, `earlier` checks an object that is otherwise valid, and so of a bounded size. */
+async function inVersion(found: Found, minor: Minor, earlier: () => Found): Promise<FieldError[]> {
+  const errors = await found;
+  return errors.length > 0 || minor >= 38 ? errors : earlier();
+}
 
 function setRequestDefaults(request: Mutable<ExactDeviceRequest> | Mutable<DeviceSubRequest>): void {
   request.allocationMode ??= 'ExactCount';
@@ -69,7 +85,10 @@ export const resourceClaim = define<ResourceClaim>({
   prepareForUpdate: keepStatus<ResourceClaim>,
   validateCreate: async (claim, { namespaceLabels, minor, gates }) => [
     ...checkAdminRequests(claim.spec.devices?.requests, () => namespaceLabels(claim.metadata.namespace ?? '')),
-    ...withoutDistinctAttribute(await validateResourceClaim(claim), { minor, gates }),
+    ...withoutDistinctAttribute(await inVersion(validateResourceClaim(claim), minor, () => earlierClaim(claim)), {
+      minor,
+      gates,
+    }),
     ...(minor >= 38 ? strictClaim(claim) : []),
   ],
   validateUpdate: validateResourceClaimUpdate,
@@ -97,7 +116,10 @@ export const resourceClaimTemplate = define<ResourceClaimTemplate>({
     ...checkAdminRequests(template.spec.spec.devices?.requests, () =>
       namespaceLabels(template.metadata.namespace ?? ''),
     ),
-    ...withoutDistinctAttribute(await validateResourceClaimTemplate(template), { minor, gates }),
+    ...withoutDistinctAttribute(
+      await inVersion(validateResourceClaimTemplate(template), minor, () => earlierClaimTemplate(template)),
+      { minor, gates },
+    ),
     ...(minor >= 38 ? strictClaimTemplate(template) : []),
   ],
   validateUpdate: async (template, old, context) => {
@@ -112,8 +134,8 @@ export const resourceClaimTemplate = define<ResourceClaimTemplate>({
 
 export const deviceClass = define<DeviceClass>({
   ...countsChanges,
-  validateCreate: (deviceClass) => validateDeviceClass(deviceClass),
-  validateUpdate: validateDeviceClass,
+  validateCreate: (one, { minor }) => inVersion(validateDeviceClass(one), minor, () => earlierClass(one)),
+  validateUpdate: (one, old, { minor }) => inVersion(validateDeviceClass(one, old), minor, () => earlierClass(one)),
   tableCells: nameAndAge,
 });
 
@@ -143,7 +165,7 @@ const sliceFields = ({ spec }: ResourceSlice) => ({
 });
 
 function sliceErrors(slice: ResourceSlice, old: ResourceSlice | undefined, minor: Minor) {
-  const found = withoutDroppedCounters(validateResourceSlice(slice, old), slice, minor);
+  const found = withoutDroppedCounters(validateResourceSlice(slice, old, minor), slice, minor);
   // The first pass limits the number of devices and names.
   return found.length === 0 && minor >= 38 ? strictSlice(slice, old) : found;
 }

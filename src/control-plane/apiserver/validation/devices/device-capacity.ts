@@ -2,7 +2,7 @@
 
 import type { CapacityRequestPolicy, DeviceCapacity } from '../../../../kube/api/resource/v1.gen.ts';
 import { forbiddenIf, invalidIf, required, unique } from '../../../../kube/api/validation/constraints.ts';
-import { withPrevious } from '../../../../kube/api/validation/formats.ts';
+import { nonNegativeQuantity, positiveQuantity, withPrevious } from '../../../../kube/api/validation/formats.ts';
 import {
   at,
   define,
@@ -18,6 +18,9 @@ import {
   addQuantities,
   compareQuantities,
   formatQuantity,
+  parseQuantity,
+  type Quantity,
+  quantityMilliValue,
   quantityValue,
 } from '../../../../kube/schema/scalars/quantity.ts';
 import { listOfAtMost } from './devices.ts';
@@ -44,76 +47,123 @@ const bounded = (amount: keyof Amounts, relation: string, bound: keyof Amounts):
 
 const firstStep = ({ min = '0', step = '0' }: Amounts): string => formatQuantity(addQuantities(min, step));
 
-const onStep = define<string, unknown, Amounts>(() =>
-  at(
-    '../step',
-    invalidIf(
-      (amount, { min = '0', step = '0' }) =>
-        quantityValue(step) === 0n || (quantityValue(amount) - quantityValue(min)) % quantityValue(step) !== 0n,
-      (_, { min, step }) => `value is not a multiple of a given step (${step}) from (${min})`,
+const onStep = (units: (amount: string) => bigint) =>
+  define<string, unknown, Amounts>(() =>
+    at(
+      '../step',
+      invalidIf(
+        (amount, { min = '0', step = '0' }) => units(step) === 0n || (units(amount) - units(min)) % units(step) !== 0n,
+        (_, { min, step }) => `value is not a multiple of a given step (${step}) from (${min})`,
+      ),
     ),
+  );
+
+const oneStepFits = define<string, unknown, Amounts>(() =>
+  invalidIf(
+    (_, all) => exceeds(firstStep(all), all.capacity),
+    (_, all) => `one step ${firstStep(all)} is larger than capacity value: ${all.capacity}`,
   ),
 );
 
-const range = define<Amounts>(() =>
-  firstError({ min: required([], 'required when validRange is defined') }, [
+const hasMin = define<Amounts>(() => ({ min: required([], 'required when validRange is defined') }));
+
+const wholeRange = define<Amounts>(() =>
+  firstError(hasMin, [
     at('min', bounded('min', 'larger', 'capacity'), bounded('default', 'less', 'min')),
     at('max', bounded('min', 'larger', 'max'), bounded('max', 'larger', 'capacity'), bounded('default', 'more', 'max')),
-    when(({ step }) => step, {
-      step: invalidIf(
-        (_, all) => exceeds(firstStep(all), all.capacity),
-        (_, all) => `one step ${firstStep(all)} is larger than capacity value: ${all.capacity}`,
+    when(({ step }) => step, { step: oneStepFits, default: onStep(quantityValue), max: onStep(quantityValue) }),
+  ]),
+);
+
+const inMillis = (amount: string): Quantity => ({ value: quantityMilliValue(amount), scale: -3, format: 'DecimalSI' });
+const isWhole = (amount: string) => compareQuantities(amount, String(quantityValue(amount))) === 0;
+const isFractional = ({ capacity: _, ...bounds }: Amounts) =>
+  !Object.values(bounds).every((one) => !one || isWhole(one));
+const eachBound = (rule: Rule<string>) => ({ default: rule, min: rule, max: rule, step: rule });
+
+const fractionalRange = define<Amounts>(() =>
+  firstError(hasMin, [
+    at('min', bounded('min', 'larger', 'capacity')),
+    at('default', bounded('default', 'less', 'min'), bounded('default', 'more', 'max')),
+    at('max', bounded('min', 'larger', 'max'), bounded('max', 'larger', 'capacity')),
+    firstError(
+      when(
+        isFractional,
+        eachBound(
+          invalidIf(
+            (amount) => compareQuantities(amount, inMillis(amount)) !== 0,
+            'value cannot be represented as a milli value',
+          ),
+        ),
       ),
-      default: onStep,
-      max: onStep,
-    }),
+      { step: positiveQuantity('must be greater than zero') },
+      when(
+        ({ step }) => step,
+        [
+          { step: oneStepFits },
+          firstError(
+            when((all) => !isFractional(all), eachBound(nonNegativeQuantity)),
+            { default: onStep(quantityMilliValue), max: onStep(quantityMilliValue) },
+          ),
+        ],
+      ),
+    ),
   ]),
 );
 
 /** The context is the capacity. */
-const options = define<readonly string[], string, CapacityRequestPolicy>(() => [
-  derived(
-    withPrevious,
-    each(
-      invalidIf(
-        ({ value, previous }) => exceeds(previous, value),
-        'values must be sorted in ascending order',
-        ({ value }) => value,
-      ),
-    ),
-  ),
-  listOfAtMost(
-    10,
-    invalidIf(
-      (option, _, capacity) => exceeds(option, capacity),
-      (_option, _, capacity) => `option is larger than capacity value: ${capacity}`,
-    ),
-    unique((option) => String(quantityValue(option))),
-  ),
-  invalidIf(
-    (all, policy) => !all.some((option) => compareQuantities(option, policy.default ?? '0') === 0),
-    'default value is not valid according to the requestPolicy',
-    (_, policy) => policy.default,
-  ),
-]);
-
-export const consumableCapacity = define<DeviceCapacity>(() => ({
-  requestPolicy: withContext(
-    (_: unknown, { value }: DeviceCapacity) => value ?? '0',
-    firstError(
-      forbiddenIf(
-        ({ validValues, validRange }) => validValues?.length && validRange,
-        'exactly one policy can be specified, cannot specify "validValues" and "validRange" at the same time',
-      ),
-      when(({ validValues }) => validValues?.length, { default: required([], 'required when validValues is defined') }),
-      when(({ validRange }) => validRange, { default: required([], 'required when validRange is defined') }),
-      {
-        validValues: optional(options),
-        validRange: derived(
-          (given, policy, capacity): Amounts => ({ ...given, default: policy.default, capacity }),
-          range,
+const options = (hasFractions: boolean) =>
+  define<readonly string[], string, CapacityRequestPolicy>(() => [
+    derived(
+      withPrevious,
+      each(
+        invalidIf(
+          ({ value, previous }) => exceeds(previous, value),
+          'values must be sorted in ascending order',
+          ({ value }) => value,
         ),
-      },
+      ),
     ),
-  ),
-}));
+    listOfAtMost(
+      10,
+      invalidIf(
+        (option, _, capacity) => exceeds(option, capacity),
+        (_option, _, capacity) => `option is larger than capacity value: ${capacity}`,
+      ),
+      unique((option) =>
+        hasFractions
+          ? formatQuantity({ ...parseQuantity(option), format: 'DecimalSI' })
+          : String(quantityValue(option)),
+      ),
+    ),
+    invalidIf(
+      (all, policy) => !all.some((option) => compareQuantities(option, policy.default ?? '0') === 0),
+      'default value is not valid according to the requestPolicy',
+      (_, policy) => policy.default,
+    ),
+  ]);
+
+/** Before 1.37, amounts are compared after rounding them up to whole numbers. */
+export const consumableCapacity = (hasFractions: boolean) =>
+  define<DeviceCapacity>(() => ({
+    requestPolicy: withContext(
+      (_: unknown, { value }: DeviceCapacity) => value ?? '0',
+      firstError(
+        forbiddenIf(
+          ({ validValues, validRange }) => validValues?.length && validRange,
+          'exactly one policy can be specified, cannot specify "validValues" and "validRange" at the same time',
+        ),
+        when(({ validValues }) => validValues?.length, {
+          default: required([], 'required when validValues is defined'),
+        }),
+        when(({ validRange }) => validRange, { default: required([], 'required when validRange is defined') }),
+        {
+          validValues: optional(options(hasFractions)),
+          validRange: derived(
+            (given, policy, capacity): Amounts => ({ ...given, default: policy.default, capacity }),
+            hasFractions ? fractionalRange : wholeRange,
+          ),
+        },
+      ),
+    ),
+  }));

@@ -26,12 +26,13 @@ import {
   rules,
   when,
 } from '../../../../kube/api/validation/rules.ts';
-import { compileDeviceSelector } from '../../../../kube/cel/devices.ts';
+import { compileDeviceSelector, compileSelector } from '../../../../kube/cel/devices.ts';
 import { asGiven } from '../../../../kube/schema/decode/given-empty.ts';
 import { type FieldError, fieldErrors, type Path } from '../../../../kube/schema/errors/field-error.ts';
 import { isJsonObject } from '../../../../kube/schema/json/json.ts';
 import type { Steps } from '../../../../lib/async/steps.ts';
 import { contains } from '../../../../lib/collections/lookup.ts';
+import type { Minor } from '../../../../lib/kubernetes-version.ts';
 import { csiDriverName } from '../storage/volume-sources.ts';
 
 export const MAX_CONFIG = 32;
@@ -88,9 +89,9 @@ export const attributeName = define<string>(() =>
   }),
 );
 
-function* selectorErrors(expression: string, path: Path): Steps<FieldError[]> {
+function* selectorErrors(expression: string, path: Path, minor?: Minor): Steps<FieldError[]> {
   yield;
-  const compiled = compileDeviceSelector(expression);
+  const compiled = minor ? compileSelector(expression, minor) : compileDeviceSelector(expression);
   if ('problem' in compiled) return [fieldErrors.invalid(path, expression, compiled.problem)];
   return 'tooComplex' in compiled ? [fieldErrors.forbidden(path, 'too complex, exceeds cost limit')] : [];
 }
@@ -103,6 +104,17 @@ const withinCost = custom<string>((expression, _parent, _context, cursor) =>
 export const deviceSelectors = define<readonly DeviceSelector[]>(() =>
   listOfAtMost(32, {
     cel: required({ expression: firstError(maxBytes(10 * 1024), withinCost) }),
+  }),
+);
+
+/** For selectors that are otherwise valid: before 1.38 they may not call `includes`. */
+export const withoutIncludes = define<readonly DeviceSelector[]>(() =>
+  each({
+    cel: {
+      expression: custom<string>((expression, _parent, _context, cursor) => {
+        if (expression.includes('includes')) cursor.defer(selectorErrors(expression, cursor.path, 37));
+      }),
+    },
   }),
 );
 
@@ -149,4 +161,12 @@ export const bindingConditions = define<Binding>(() => [
   },
   neededBy('bindingConditions', 'bindingFailureConditions'),
   neededBy('bindingFailureConditions', 'bindingConditions'),
+]);
+
+export const skipNodeOperations = define<readonly string[]>(() => [
+  each(oneOf('*', 'NodePrepareResources', 'NodeUnprepareResources'), unique()),
+  invalidIf(
+    (skipped) => skipped.length > 0 && skipped.every((one) => one === 'NodePrepareResources'),
+    'NodePrepareResources cannot be skipped unless NodeUnprepareResources is also skipped',
+  ),
 ]);

@@ -1,14 +1,22 @@
-/** What 1.38 refuses in addition to the other rules for devices. */
+/** What 1.38 refuses in addition to the other rules for devices, and what only earlier versions refuse. */
 import type {
+  DeviceClass,
   ResourceClaim,
   ResourceClaimSpec,
   ResourceClaimTemplate,
   ResourceSlice,
 } from '../../../../kube/api/resource/v1.gen.ts';
 import { invalidIf } from '../../../../kube/api/validation/constraints.ts';
-import { define, each, validator, when, writeValidator } from '../../../../kube/api/validation/rules.ts';
+import {
+  define,
+  each,
+  pacedValidator,
+  validator,
+  when,
+  writeValidator,
+} from '../../../../kube/api/validation/rules.ts';
 import { deepEqual } from '../../../../kube/schema/json/equal.ts';
-import { boundedKeys } from './devices.ts';
+import { boundedKeys, withoutIncludes } from './devices.ts';
 import { MAX_NAME_LENGTH, singleTerm } from './resource-slices.ts';
 
 const oneSlash = define<string>(() =>
@@ -36,3 +44,13 @@ const claimSpec = define<ResourceClaimSpec>(() => ({
 
 export const strictClaim = validator<ResourceClaim>(() => ({ spec: claimSpec }));
 export const strictClaimTemplate = validator<ResourceClaimTemplate>(() => ({ spec: { spec: claimSpec } }));
+
+const earlierSpec = define<ResourceClaimSpec>(() => ({
+  devices: {
+    requests: each({ exactly: { selectors: withoutIncludes }, firstAvailable: each({ selectors: withoutIncludes }) }),
+  },
+}));
+
+export const earlierClaim = pacedValidator<ResourceClaim>(() => ({ spec: earlierSpec }));
+export const earlierClaimTemplate = pacedValidator<ResourceClaimTemplate>(() => ({ spec: { spec: earlierSpec } }));
+export const earlierClass = pacedValidator<DeviceClass>(() => ({ spec: { selectors: withoutIncludes } }));

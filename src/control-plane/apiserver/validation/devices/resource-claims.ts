@@ -73,6 +73,7 @@ import {
   MAX_CONFIG,
   opaqueData,
   poolName,
+  skipNodeOperations,
 } from './devices.ts';
 
 const MAX_REQUESTS = 32;
@@ -234,7 +235,12 @@ export const deviceKey = (id: DeviceId): string => JSON.stringify(goDevice(id));
 
 const allocation = define<AllocationResult, ReadonlySet<string>>(() => ({
   devices: {
-    results: listOfAtMost(MAX_REQUESTS, [{ request: reference }, deviceName, bindingConditions, { shareID }]),
+    results: listOfAtMost(MAX_REQUESTS, [
+      { request: reference },
+      deviceName,
+      bindingConditions,
+      { shareID, skipNodeOperations },
+    ]),
     config: listOfAtMost(2 * MAX_CONFIG, [
       { source: required(oneOf('FromClaim', 'FromClass')), requests: references },
       deviceConfiguration,

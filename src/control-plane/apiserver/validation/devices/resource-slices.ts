@@ -39,24 +39,35 @@ import {
   at,
   define,
   derived,
+  each,
   firstError,
   isEmpty,
   orElse,
   type Rule,
   rules,
+  validate,
   type Write,
   when,
   whenParent,
-  writeValidator,
 } from '../../../../kube/api/validation/rules.ts';
 import { deepEqual } from '../../../../kube/schema/json/equal.ts';
 import { lookupBy } from '../../../../lib/collections/lookup.ts';
+import { baselineMinor, type Minor } from '../../../../lib/kubernetes-version.ts';
 import { goValue } from '../shared/go-value.ts';
 import { csiDriverName } from '../storage/volume-sources.ts';
 import { consumableCapacity } from './device-capacity.ts';
-import { attributeName, bindingConditions, boundedKeys, deviceTaintEffect, listOfAtMost, poolName } from './devices.ts';
+import {
+  attributeName,
+  bindingConditions,
+  boundedKeys,
+  deviceTaintEffect,
+  listOfAtMost,
+  poolName,
+  skipNodeOperations,
+} from './devices.ts';
+import { nodeAllocatableResources } from './node-resources.ts';
 
-type SliceWrite = Write<ResourceSlice>;
+type SliceWrite = Write<ResourceSlice> & { readonly minor: Minor };
 
 export const MAX_NAME_LENGTH = 96;
 const semver =
@@ -64,26 +75,28 @@ const semver =
 
 const ONE_VALUE = 'exactly one value must be specified';
 
-const goAttribute = ({ int, bool, string, version }: DeviceAttribute) => ({
+const goAttribute = ({ int, bool, string, version, ints, bools, strings, versions }: DeviceAttribute) => ({
   IntValue: int ?? null,
   BoolValue: bool ?? null,
   StringValue: string ?? null,
   VersionValue: version ?? null,
-  IntValues: null,
-  BoolValues: null,
-  StringValues: null,
-  VersionValues: null,
+  IntValues: ints ?? null,
+  BoolValues: bools ?? null,
+  StringValues: strings ?? null,
+  VersionValues: versions ?? null,
 });
 
-const valueCount = ({ int, bool, string, version }: DeviceAttribute) => countSet({ int, bool, string, version });
+const listOf = ({ ints, bools, strings, versions }: DeviceAttribute) => ints ?? bools ?? strings ?? versions;
+
+const version = define<string>(() => [
+  matches(semver, 'must be a string compatible with semver.org spec 2.0.0'),
+  maxBytes(64),
+]);
 
 const attribute = define<DeviceAttribute>(() => [
-  {
-    string: maxBytes(64),
-    version: [matches(semver, 'must be a string compatible with semver.org spec 2.0.0'), maxBytes(64)],
-  },
-  invalidIf((one) => valueCount(one) === 0, ONE_VALUE, emptyString),
-  invalidIf((one) => valueCount(one) > 1, ONE_VALUE, goAttribute),
+  { string: maxBytes(64), version, strings: each(maxBytes(64)), versions: each(version) },
+  invalidIf((one) => countSet(one) === 0, ONE_VALUE, emptyString),
+  invalidIf((one) => countSet(one) > 1, ONE_VALUE, goAttribute),
 ]);
 
 const counters = define<Readonly<Record<string, Counter>>>(() =>
@@ -141,14 +154,18 @@ const device = define<Device, SliceWrite, ResourceSliceSpec>(() => [
     atMost(32, 'the total number of attributes and capacities must not exceed 32'),
   ),
   derived(
-    ({ attributes = {} }) => countSet(attributes),
+    ({ attributes = {} }) => Object.values(attributes).reduce((sum, one) => sum + (listOf(one)?.length ?? 1), 0),
     atMost(48, 'the total number of attribute values must not exceed 48'),
   ),
   {
     attributes: boundedKeys(MAX_NAME_LENGTH, attributeName, attribute),
     capacity: whenParent(
       ({ allowMultipleAllocations }) => allowMultipleAllocations,
-      boundedKeys(MAX_NAME_LENGTH, attributeName, consumableCapacity),
+      whenParent(
+        (_, { minor }) => minor >= 37,
+        boundedKeys(MAX_NAME_LENGTH, attributeName, consumableCapacity(true)),
+        boundedKeys(MAX_NAME_LENGTH, attributeName, consumableCapacity(false)),
+      ),
       boundedKeys(MAX_NAME_LENGTH, attributeName, {
         requestPolicy: forbidden('allowMultipleAllocations must be true'),
       }),
@@ -177,7 +194,11 @@ const device = define<Device, SliceWrite, ResourceSliceSpec>(() => [
     ),
   ),
   bindingConditions,
+  nodeAllocatableResources,
 ]);
+
+const isAdvanced = ({ taints, consumesCounters, attributes = {} }: Device) =>
+  taints?.length || consumesCounters?.length || Object.values(attributes).some(listOf);
 
 const devices = (max: number): Rule<readonly Device[], SliceWrite, ResourceSliceSpec> =>
   listOfAtMost(
@@ -186,7 +207,7 @@ const devices = (max: number): Rule<readonly Device[], SliceWrite, ResourceSlice
     unique(({ name }) => name),
   );
 
-export const validateResourceSlice = writeValidator<ResourceSlice>(() => ({
+const slice = define<ResourceSlice, SliceWrite>(() => ({
   spec: [
     { driver: csiDriverName, pool: { name: poolName, resourceSliceCount: aboveZero, generation: zeroOrMore } },
     whenParent((_, { old }) => old, {
@@ -207,11 +228,8 @@ export const validateResourceSlice = writeValidator<ResourceSlice>(() => ({
       emptyString,
     ),
     {
-      devices: when(
-        (all) => all.some(({ taints, consumesCounters }) => taints?.length || consumesCounters?.length),
-        devices(64),
-        devices(128),
-      ),
+      devices: when((all) => all.some(isAdvanced), devices(64), devices(128)),
+      skipNodeOperations,
       sharedCounters: listOfAtMost(
         8,
         { name: required(dnsLabel), counters },
@@ -220,3 +238,6 @@ export const validateResourceSlice = writeValidator<ResourceSlice>(() => ({
     },
   ],
 }));
+
+export const validateResourceSlice = (object: ResourceSlice, old?: ResourceSlice, minor = baselineMinor) =>
+  validate(slice, object, { object, old, minor });

@@ -44,6 +44,7 @@ import {
 import { fieldErrors } from '../../../../kube/schema/errors/field-error.ts';
 import { contains, hasName, lookupBy, memoized } from '../../../../lib/collections/lookup.ts';
 import { familyOf, looseAddress } from '../../../../lib/net/ip.ts';
+import { extraNodeAllocatableResources } from '../devices/node-resources.ts';
 import { annotationUpdate } from './pod-annotations.ts';
 import { linuxOnly } from './pod-os.ts';
 import { type AnyContainer, someContainer } from './pod-scope.ts';
@@ -249,6 +250,7 @@ export const validatePodStatusUpdate = updateValidator<Pod>(() => [
           resourceClaimName: dnsSubdomain,
         }),
         extendedResourceClaimStatus: extendedClaim,
+        extraNodeAllocatableResources,
         podIPs: addresses('podIPs'),
         hostIPs: [
           when(
