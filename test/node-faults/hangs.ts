@@ -1,10 +1,12 @@
 import assert from 'node:assert/strict';
+import { eventually } from '../support/eventually.ts';
 import { startRegistry } from '../support/hosts/programs/registry.ts';
 import { busyboxImageName } from '../support/hosts/workloads/busybox-image.ts';
 import { podOutcome } from '../support/hosts/workloads/image-pods.ts';
 import { PODS } from './api.ts';
 import type { FaultRun } from './fault-run.ts';
 import type { PluginCall } from './plugins.ts';
+import { NODE } from './test-node.ts';
 
 const CAUSES: Readonly<Record<PluginCall, RegExp>> = {
   Allocate: /PluginNotResponding: Device plugin example.com\/widget/,
@@ -26,7 +28,10 @@ export async function hangPlugin(run: FaultRun, call: PluginCall, abandon = fals
   try {
     await pod.create();
     if (isTeardown) await run.healthy(pod).then(() => pod.delete());
-    await Promise.all([pod.hasEvent(CAUSES[call]), runPlainPod(run, busyboxImageName)]);
+    // A pod does not wait until its volume is unstaged, so that event is the Node's.
+    const onNode = async () => assert.match((await run.node.api.events(NODE)).join('\n'), CAUSES[call]);
+    const reported = call === 'unstage' ? eventually(onNode, { withinMs: 60_000 }) : pod.hasEvent(CAUSES[call]);
+    await Promise.all([reported, runPlainPod(run, busyboxImageName)]);
     if (abandon) await pod.delete();
   } finally {
     disarm();
