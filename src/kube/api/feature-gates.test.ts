@@ -66,3 +66,10 @@ test.each([
 ])('%s is refused as Kubernetes refuses it', (pair, message) => {
   expect(() => readFeatureGates([pair])).toThrow(expect.objectContaining({ message }));
 });
+
+test('a gate that Kubernetes turns on only with --min-compatibility-version is off, and can be turned on', () => {
+  const gate = 'DRANodeAllocatableResources';
+  expect(readFeatureGates([], 38).gates.has(gate)).toBe(false);
+  expect(readFeatureGates([`${gate}=true`], 38).gates.has(gate)).toBe(true);
+  expect(readFeatureGates([`${gate}=true`], 37).unsupported).toEqual([`${gate}=true`]);
+});

@@ -20,6 +20,7 @@ const graduated = [
   'DRADeviceBindingConditions',
   'DRADeviceTaints',
   'DRAExtendedResource',
+  'DRANodeAllocatableResources',
   'DRAPartitionableDevices',
   'DeploymentReplicaSetTerminatingReplicas',
   'EnvFiles',
@@ -43,6 +44,7 @@ export type FeatureGate = (typeof supported)[number];
 
 /** In other versions these need an API version that Skiff lacks, or features that its nodes do not declare. */
 const lifetimes: Partial<Record<FeatureGate, Lifetime>> = {
+  DRANodeAllocatableResources: { since: 38 },
   GenericWorkload: { since: 36 },
   GangScheduling: { since: 36 },
   NodeDeclaredFeatures: { since: 36 },

@@ -31,7 +31,6 @@ test('the gated fields that are kept are the implemented ones', () => {
     ['KubeletInUserNamespace'],
     [
       'AtomicWriteVolumeUserFields',
-      'DRANodeAllocatableResources',
       'DRAOptionalNodeOperations',
       'EmptyDirVolumeMode',
       'GRPCContainerProbeTLS',

@@ -1,4 +1,4 @@
-import { isOnByDefault } from '../../../kube/api/feature-gates.ts';
+import { gatesOf, isOnByDefault } from '../../../kube/api/feature-gates.ts';
 import type { KubeObject } from '../../../kube/api/machinery/resource.ts';
 import { withoutGated } from '../../../kube/schema/gated-fields.ts';
 import type { ObjectSchema } from '../../../kube/schema/model.ts';
@@ -14,8 +14,8 @@ function gatesUsed(schema: ObjectSchema, object: KubeObject | undefined): Readon
 }
 
 /**
- * Drops the fields whose gates are off, unless the old object uses the same gate, as Kubernetes does. From 1.37, where
- * no flag can turn them on, it warns once for each gate.
+ * Drops the fields whose gates are off, unless the old object uses the same gate, as Kubernetes does. From 1.37 it
+ * warns once for each gate.
  */
 export function dropGatedFields(
   schema: ObjectSchema,
@@ -32,10 +32,12 @@ export function dropGatedFields(
     if (gates?.has(gate) || isOnByDefault(gate, minor)) return false;
     used ??= gatesUsed(schema, old);
     if (used.has(gate)) return false;
-    if (minor > WITHOUT_WALK && !warned.has(gate))
-      warn(
-        `${path()}: dropped, because Skiff does not support the feature gate ${gate} in Kubernetes ${minorVersion(minor)}`,
-      );
+    if (minor > WITHOUT_WALK && !warned.has(gate)) {
+      const why = new Set<string>(gatesOf(minor)).has(gate)
+        ? `the feature gate ${gate} is off; turn it on with --feature-gates`
+        : `Skiff does not support the feature gate ${gate} in Kubernetes ${minorVersion(minor)}`;
+      warn(`${path()}: dropped, because ${why}`);
+    }
     warned.add(gate);
     return true;
   });

@@ -61,8 +61,8 @@ const shared = (validRange: { min: string; step: string }): Draft<Device>[] => [
 ];
 
 test.each([
-  [36, '2'],
-  [37, '1250m'],
+  [37, '2'],
+  [38, '1250m'],
 ] as const)('in 1.%i, steps of 250m round a request of 1100m up to %s', async (minor, cores) => {
   await using cluster = await start(minor, shared({ min: '1', step: '250m' }));
   expect(await cluster.ask('p', { capacity: { requests: { cores: '1100m' } } })).toMatchObject([
@@ -169,7 +169,7 @@ test("a quota is charged for a device's CPUs, and keeps a pod pending that would
 
 test.each<[Minor, Draft<Device>[], Draft<ResourceSliceSpec>, string]>([
   [37, shared({ min: '1', step: '0' }), {}, 'step: Invalid value: "0": must be greater than zero'],
-  [37, shared({ min: '1', step: '100u' }), {}, 'value cannot be represented as a milli value'],
+  [38, shared({ min: '1', step: '100u' }), {}, 'value cannot be represented as a milli value'],
   [37, numa([1]), {}, 'exactly one value must be specified'],
   [38, numa(Array.from({ length: 49 }, (_, i) => i)), {}, 'the total number of attribute values must not exceed 48'],
   [38, [{ name: 'd', attributes: { a: { int: 1, ints: [1] } } }], {}, 'exactly one value must be specified'],

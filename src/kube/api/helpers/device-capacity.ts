@@ -1,7 +1,6 @@
 import { baselineMinor } from '../../../lib/kubernetes-version.ts';
 import {
   compareQuantities,
-  newQuantity,
   parseQuantity,
   type Quantity,
   quantityMilliValue,
@@ -23,12 +22,10 @@ export function capacityConsumed(
   const { min, step } = validRange;
   if (compareQuantities(wanted, min) < 0) return parseQuantity(min);
   if (step === undefined) return parseQuantity(wanted);
-  // Before 1.37, every amount is first rounded up to a whole number.
+  // Before 1.38, every amount is first rounded up to a whole number.
   const hasFractions = isOnByDefault('DRAFractionalCapacityRange', minor);
   const units = hasFractions ? quantityMilliValue : quantityValue;
   const steps = (units(wanted) - units(min) + units(step) - 1n) / units(step);
   const amount = units(min) + steps * units(step);
-  return hasFractions
-    ? { value: amount, scale: -3, format: parseQuantity(step).format }
-    : newQuantity(amount, 'BinarySI');
+  return { value: amount, scale: hasFractions ? -3 : 0, format: minor >= 37 ? parseQuantity(step).format : 'BinarySI' };
 }

@@ -23,6 +23,7 @@ import {
   quantityMilliValue,
   quantityValue,
 } from '../../../../kube/schema/scalars/quantity.ts';
+import type { Minor } from '../../../../lib/kubernetes-version.ts';
 import { listOfAtMost } from './devices.ts';
 
 /** The amounts that bound each other. */
@@ -81,35 +82,36 @@ const isFractional = ({ capacity: _, ...bounds }: Amounts) =>
   !Object.values(bounds).every((one) => !one || isWhole(one));
 const eachBound = (rule: Rule<string>) => ({ default: rule, min: rule, max: rule, step: rule });
 
-const fractionalRange = define<Amounts>(() =>
-  firstError(hasMin, [
-    at('min', bounded('min', 'larger', 'capacity')),
-    at('default', bounded('default', 'less', 'min'), bounded('default', 'more', 'max')),
-    at('max', bounded('min', 'larger', 'max'), bounded('max', 'larger', 'capacity')),
-    firstError(
-      when(
-        isFractional,
-        eachBound(
-          invalidIf(
-            (amount) => compareQuantities(amount, inMillis(amount)) !== 0,
-            'value cannot be represented as a milli value',
-          ),
+const notFinerThanMillis: Rule<string> = invalidIf(
+  (amount) => compareQuantities(amount, inMillis(amount)) !== 0,
+  'value cannot be represented as a milli value',
+);
+
+function laterRange(hasFractions: boolean): Rule<Amounts> {
+  const usesMillis = (all: Amounts) => hasFractions && isFractional(all);
+  const aligned = onStep(hasFractions ? quantityMilliValue : quantityValue);
+  return define<Amounts>(() =>
+    firstError(hasMin, [
+      at('min', bounded('min', 'larger', 'capacity')),
+      at('default', bounded('default', 'less', 'min'), bounded('default', 'more', 'max')),
+      at('max', bounded('min', 'larger', 'max'), bounded('max', 'larger', 'capacity')),
+      firstError(
+        when(usesMillis, eachBound(notFinerThanMillis)),
+        { step: positiveQuantity('must be greater than zero') },
+        when(
+          ({ step }) => step,
+          [
+            { step: oneStepFits },
+            firstError(
+              when((all) => !usesMillis(all), eachBound(nonNegativeQuantity)),
+              { default: aligned, max: aligned },
+            ),
+          ],
         ),
       ),
-      { step: positiveQuantity('must be greater than zero') },
-      when(
-        ({ step }) => step,
-        [
-          { step: oneStepFits },
-          firstError(
-            when((all) => !isFractional(all), eachBound(nonNegativeQuantity)),
-            { default: onStep(quantityMilliValue), max: onStep(quantityMilliValue) },
-          ),
-        ],
-      ),
-    ),
-  ]),
-);
+    ]),
+  );
+}
 
 /** The context is the capacity. */
 const options = (hasFractions: boolean) =>
@@ -143,8 +145,8 @@ const options = (hasFractions: boolean) =>
     ),
   ]);
 
-/** Before 1.37, amounts are compared after rounding them up to whole numbers. */
-export const consumableCapacity = (hasFractions: boolean) =>
+/** Before 1.38, amounts are compared after rounding them up to whole numbers. */
+export const consumableCapacity = (minor: Minor) =>
   define<DeviceCapacity>(() => ({
     requestPolicy: withContext(
       (_: unknown, { value }: DeviceCapacity) => value ?? '0',
@@ -158,10 +160,10 @@ export const consumableCapacity = (hasFractions: boolean) =>
         }),
         when(({ validRange }) => validRange, { default: required([], 'required when validRange is defined') }),
         {
-          validValues: optional(options(hasFractions)),
+          validValues: optional(options(minor >= 38)),
           validRange: derived(
             (given, policy, capacity): Amounts => ({ ...given, default: policy.default, capacity }),
-            hasFractions ? fractionalRange : wholeRange,
+            minor >= 37 ? laterRange(minor >= 38) : wholeRange,
           ),
         },
       ),

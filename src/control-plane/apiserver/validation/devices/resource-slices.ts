@@ -145,6 +145,8 @@ export const singleTerm = define<NodeSelector>(() =>
   ),
 );
 
+const capacities = (minor: Minor) => boundedKeys(MAX_NAME_LENGTH, attributeName, consumableCapacity(minor));
+
 const deviceNamed = lookupBy<Device>(({ name }) => name);
 
 const device = define<Device, SliceWrite, ResourceSliceSpec>(() => [
@@ -162,9 +164,9 @@ const device = define<Device, SliceWrite, ResourceSliceSpec>(() => [
     capacity: whenParent(
       ({ allowMultipleAllocations }) => allowMultipleAllocations,
       whenParent(
-        (_, { minor }) => minor >= 37,
-        boundedKeys(MAX_NAME_LENGTH, attributeName, consumableCapacity(true)),
-        boundedKeys(MAX_NAME_LENGTH, attributeName, consumableCapacity(false)),
+        (_, { minor }) => minor >= 38,
+        capacities(38),
+        whenParent((_, { minor }) => minor === 37, capacities(37), capacities(36)),
       ),
       boundedKeys(MAX_NAME_LENGTH, attributeName, {
         requestPolicy: forbidden('allowMultipleAllocations must be true'),
