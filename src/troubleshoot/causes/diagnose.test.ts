@@ -148,6 +148,7 @@ describe("upstream Kubernetes' wording", () => {
   });
 
   test.each([
+    ['FailedAttachVolume', 'Waiting for detach for volume "pvc-1" Volume is already used by pod(s) old', 'VolumeInUse'],
     ['FailedAttachVolume', 'Multi-Attach error for volume "pvc-1" Volume is already used by pod(s) old', 'VolumeInUse'],
     [
       'FailedCreatePodSandBox',

@@ -1,5 +1,10 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { NAMESPACE, type TestCluster, testCluster } from '../../../../test/support/controller-cluster.ts';
+import {
+  NAMESPACE,
+  type TestCluster,
+  testCluster,
+  testClusterAt,
+} from '../../../../test/support/controller-cluster.ts';
 import { podDraft } from '../../../../test/support/pods.ts';
 import {
   nodes,
@@ -126,17 +131,26 @@ test('detaches at once from a node with the out-of-service taint', async () => {
   expect(await attachments()).toEqual([]);
 });
 
-test('a ReadWriteOnce volume waits until it is detached from the other node', async () => {
-  await volume('disk');
-  await pod('old', 'a', 'disk');
-  await pod('new', 'b', 'disk');
-  expect(await attachments()).toEqual(['a disk']);
-  expect(await cluster.events()).toEqual([
-    'FailedAttachVolume: Multi-Attach error for volume "disk" Volume is already used by pod(s) old',
-  ]);
-  await removePod('old');
-  expect(await attachments()).toEqual(['b disk']);
-});
+test.each([
+  [36, 'Multi-Attach error'],
+  [37, 'Waiting for detach'],
+] as const)(
+  'in 1.%i, a ReadWriteOnce volume waits until it is detached from the other node',
+  async (minor, problem) => {
+    await cluster.stop();
+    cluster = await testClusterAt(minor, startAttachDetachController);
+    for (const name of ['a', 'b']) await node(name);
+    await volume('disk');
+    await pod('old', 'a', 'disk');
+    await pod('new', 'b', 'disk');
+    expect(await attachments()).toEqual(['a disk']);
+    expect(await cluster.events()).toEqual([
+      `FailedAttachVolume: ${problem} for volume "disk" Volume is already used by pod(s) old`,
+    ]);
+    await removePod('old');
+    expect(await attachments()).toEqual(['b disk']);
+  },
+);
 
 test('attaches a ReadWriteMany volume to several nodes', async () => {
   await volume('files', ['ReadWriteMany']);

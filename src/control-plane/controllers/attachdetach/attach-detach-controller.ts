@@ -15,11 +15,13 @@ import { isAlreadyExists, unlessNotFound } from '../../../kube/api/machinery/err
 import { csidrivers, type VolumeAttachment, volumeattachments } from '../../../kube/api/storage/v1.gen.ts';
 import { indexByNode, podsOnNode } from '../../../kube/client/node-pods.ts';
 import type { WorkQueue } from '../../../kube/client/work-queue.ts';
+import { defaultFeatures } from '../../../kube/component-base/features.ts';
 import { deepEqual } from '../../../kube/schema/json/equal.ts';
 import { quote } from '../../../kube/schema/messages/quote.ts';
 import { timeToMs } from '../../../kube/schema/scalars/time.ts';
 import { KeyedLock } from '../../../lib/async/keyed-lock.ts';
 import { Uptime } from '../../../lib/async/uptime.ts';
+import type { Minor } from '../../../lib/kubernetes-version.ts';
 import { labelText } from '../../../lib/metrics.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { indexByClaim, podsUsing } from '../shared/pods-by-claim.ts';
@@ -264,7 +266,7 @@ class AttachDetach {
   async #attach(name: string, { volume, driver, pods }: DesiredVolume, nodeName: string): Promise<Problem[]> {
     const elsewhere = allowsMultiAttach(volume) ? [] : await this.#attachedElsewhere(volume.metadata.name, nodeName);
     if (elsewhere.length > 0) {
-      const prefix = `Multi-Attach error for volume ${quote(volume.metadata.name)}`;
+      const prefix = `${this.#minor >= 37 ? 'Waiting for detach' : 'Multi-Attach error'} for volume ${quote(volume.metadata.name)}`;
       return pods.map((pod) => ({
         name,
         pod,
@@ -299,7 +301,15 @@ class AttachDetach {
       .map(({ metadata }) => metadata.name)
       .sort();
     if (users.length > 0) return `Volume is already used by pod(s) ${users.join(', ')}`;
-    return "Volume is already exclusively attached to one node and can't be attached to another";
+    const then =
+      this.#minor >= 37
+        ? ', waiting on detach before it can be attached to another node'
+        : " and can't be attached to another";
+    return `Volume is already exclusively attached to one node${then}`;
+  }
+
+  get #minor(): Minor {
+    return (this.#context.features ?? defaultFeatures).minor;
   }
 
   /** Attach errors or a timeout, for each waiting pod. */

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { caseCount, testSeeds } from '../../../../test/support/seed.ts';
-import type { Pod } from '../../../kube/api/core/v1.gen.ts';
+import { testScheduler } from '../../../../test/support/test-scheduler.ts';
+import { nodes, type Pod } from '../../../kube/api/core/v1.gen.ts';
 import { labelSet } from '../../../kube/api/machinery/labels.ts';
 import { hostname, ReferenceSpread } from '../differential/reference-spread.testing.ts';
 import { RandomCluster } from '../random-cluster.testing.ts';
@@ -26,4 +27,17 @@ describe('PodTopologySpread against the reference implementation', () => {
       }
     }
   });
+});
+
+it.each([
+  [37, 'large'],
+  [38, 'small'],
+] as const)('in 1.%i, a constraint with an empty selector sends a pod to the %s node', async (minor, expected) => {
+  await using cluster = await testScheduler({}, { large: 64, small: 2 }, { minor });
+  for (const zone of ['large', 'small'])
+    await cluster.update(nodes, zone, (node) => ({ ...node, metadata: { ...node.metadata, labels: { zone } } }));
+  await cluster.addPod('other', { nodeName: 'large' });
+  const spread = { maxSkew: 1, topologyKey: 'zone', whenUnsatisfiable: 'DoNotSchedule', labelSelector: {} } as const;
+  await cluster.addPod('p', { topologySpreadConstraints: [spread] });
+  expect(await cluster.outcome('p')).toBe(expected);
 });

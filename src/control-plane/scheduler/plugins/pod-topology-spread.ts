@@ -4,6 +4,7 @@ import { untolerated } from '../../../kube/api/helpers/tolerations.ts';
 import { labelSet, Selector } from '../../../kube/api/machinery/labels.ts';
 import type { Steps } from '../../../lib/async/steps.ts';
 import { getOrCreate } from '../../../lib/collections/get-or-create.ts';
+import { baselineMinor, type Minor } from '../../../lib/kubernetes-version.ts';
 import type { NodeClasses } from '../cache/node-index.ts';
 import type { NodeInfo } from '../cache/node-info.ts';
 import type { DomainCounts, PodTally } from '../cache/pod-tally.ts';
@@ -67,7 +68,7 @@ type Tallies = ReadonlyMap<TopologySpreadConstraint, PodTally>;
 
 /** https://kubernetes.io/docs/concepts/scheduling-eviction/topology-spread-constraints/ */
 export function podTopologySpread(
-  { counts, selectors }: Pick<Handle, 'counts' | 'selectors'>,
+  { counts, selectors, minor = baselineMinor }: Pick<Handle, 'counts' | 'selectors'> & Partial<Pick<Handle, 'minor'>>,
   { defaultConstraints }: PodTopologySpreadArgs = {},
 ) {
   const defaults = defaultConstraints ?? systemDefaults;
@@ -84,7 +85,7 @@ export function podTopologySpread(
     return constraints.map((constraint) => {
       const { topologyKey, maxSkew, minDomains = 1 } = constraint;
       const chosen = selector ?? selectorOf(constraint, pod);
-      const pods = tallies?.get(constraint) ?? counts.of(countedBy(chosen, pod));
+      const pods = tallies?.get(constraint) ?? counts.of(countedBy(chosen, pod, minor));
       const domains = pods.over(topologyOf(constraint, pod.spec, topologyKeys));
       return { maxSkew, minDomains, topologyKey, pods, domains, own: chosen.matches(pod.metadata.labels) ? 1 : 0 };
     });
@@ -147,7 +148,7 @@ export function podTopologySpread(
     }
     const tallies = new Map<TopologySpreadConstraint, PodTally>();
     for (const constraint of constraints) {
-      tallies.set(constraint, yield* counts.count(countedBy(selector ?? selectorOf(constraint, pod), pod)));
+      tallies.set(constraint, yield* counts.count(countedBy(selector ?? selectorOf(constraint, pod), pod, minor)));
       yield;
     }
     const found = computeState(info, tallies);
@@ -240,11 +241,11 @@ export function podTopologySpread(
   } satisfies AnyPlugin;
 }
 
-/** The pods that a constraint counts. An empty selector counts none. */
-const countedBy = (selector: Selector, { metadata: { namespace = '' } }: Pod) =>
+/** The pods that a constraint counts. Before 1.38, an empty selector counts none. */
+const countedBy = (selector: Selector, { metadata: { namespace = '' } }: Pod, minor: Minor) =>
   podSelector({
     namespaces: [namespace],
-    selector: selector.everything ? readSelector(undefined) : selector,
+    selector: selector.everything && minor < 38 ? readSelector(undefined) : selector,
     staying: true,
   });
 

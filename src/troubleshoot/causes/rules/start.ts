@@ -289,7 +289,7 @@ export function setUpCause(pod: Pod, waiting: ContainerStatus | undefined, clust
   if (VOLUME_LOST.test(message)) return found(...volumeLost(pod));
   const held = heldVolume(message);
   if (held) return found(held.reason, held.cause, held.fix);
-  if (/Multi-Attach/.test(message))
+  if (/Multi-Attach|Waiting for detach/.test(message))
     return found('VolumeInUse', 'A ReadWriteOnce volume of the pod is attached to another node.', {
       text: 'Stop the pod that uses it there. A Deployment with such a volume needs the strategy Recreate.',
     });

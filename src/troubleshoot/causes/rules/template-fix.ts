@@ -172,7 +172,7 @@ export class Template {
       });
     }
     if (isKind(workload, daemonsets) && workload.spec.updateStrategy?.type !== 'OnDelete') return fix;
-    if (isKind(workload, statefulsets) && workload.spec.updateStrategy.type === 'Recreate') return fix;
+    if (isKind(workload, statefulsets) && workload.spec.updateStrategy?.type === 'Recreate') return fix;
     // Restarts long ago are no reason: deleting every replica at once would take a working database down.
     const broken = cluster
       .children(pods, workload)
