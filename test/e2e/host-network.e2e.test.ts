@@ -12,6 +12,8 @@ import { busyboxImageName } from '../support/hosts/workloads/busybox-image.ts';
 
 const reason = whyNoContainers() ?? whyNoKubectl() ?? whyNoProgram('curl', 'iptables-nft', 'iptables-legacy');
 
+const CLOSE_WAIT = 'net.netfilter.nf_conntrack_tcp_timeout_close_wait';
+
 /** Takes the DNS ports on the wildcard address, and serves HTTP on loopback. */
 const hostPrograms = `
   for (const port of [53, 10053]) require('node:dgram').createSocket('udp4').bind(port);
@@ -41,6 +43,7 @@ describe.skipIf(reason !== undefined)('a cluster on a laptop', () => {
       const script = 'nc $KUBERNETES_SERVICE_HOST 443 -e true && exec wget -qO- http://web.default.svc.cluster.local./';
       expect(await cluster.kubectl(['exec', 'web', '--', 'timeout', '2', 'sh', '-c', script])).toBe('pod\n');
     });
+  const closeWait = async () => +(await cluster.namespace.sh(`sysctl -n ${CLOSE_WAIT}`));
   const allWorks = async () => {
     await answers(['localhost:8088', 'localhost:30080', 'localhost']);
     await answers(['192.168.88.5:8088', '192.168.88.5:30080', '192.168.88.5'], neighbour);
@@ -116,6 +119,10 @@ describe.skipIf(reason !== undefined)('a cluster on a laptop', () => {
     await allWorks();
   });
 
+  it('remembers a half-closed connection for an hour', async () => {
+    expect(await closeWait()).toBe(3600);
+  });
+
   it("restores the CNI configuration, with the uplink's present MTU", async () => {
     const file = join(clusterPaths(cluster.dataDir).cniConfDir, '10-skiff.conflist');
     rmSync(file);
@@ -151,11 +158,12 @@ describe.skipIf(reason !== undefined)('a cluster on a laptop', () => {
     expect(code).not.toBe(0);
   });
 
-  it('leaves the firewalls as they were', async () => {
+  it('leaves the firewalls and conntrack as they were', async () => {
     expect(await cluster.skiff('down', '--timeout=0')).toMatchObject({ code: 0 });
     const rules = await cluster.namespace.sh('nft list ruleset; iptables-nft -S; iptables-legacy -S');
     expect(rules).not.toMatch(/skiff|mark/);
     expect(rules.match(/-P (INPUT|FORWARD) DROP/g)).toHaveLength(4);
+    expect(await closeWait()).toBe(60);
     expect(await cluster.leftovers()).toEqual([]);
   });
 });

@@ -174,6 +174,8 @@ export class NetworkLoops {
       // One unreachable node must not hold up the rest.
       await this.podServices.sync();
       if (wantedIPs.join() !== this.#nodeIPs.join()) await this.#moveTo(wantedIPs);
+      // The first rules load the module.
+      if (isConfirmed && !this.#options.externalProxy) await podNetwork.conntrackLimits.raise(this.#options.log);
     }
   }
 

@@ -15,6 +15,7 @@ import { tunnelMtu, uplinkMtu, WIREGUARD_OVERHEAD } from '../dataplane/mtu.ts';
 import { type KernelNames, kernelNames, type VxlanIdentity, wireguardLinkOf } from '../dataplane/names.ts';
 import { runBatch } from './batch.ts';
 import { removeCniConfig, writeCniConfig } from './cni.ts';
+import { ConntrackLimits } from './conntrack-limits.ts';
 import { enableForwarding, forwardFromUplinks, requireIPv6 } from './forwarding.ts';
 import { type PathPlan, PathTable } from './path-table.ts';
 import type { Peer } from './peers.ts';
@@ -67,6 +68,7 @@ export interface PodNetworkState {
 /** The node's links, routes, sysctls and CNI configuration. Each sync compares with what the host has now. */
 export class PodNetwork {
   readonly sysctls: Sysctls;
+  readonly conntrackLimits: ConntrackLimits;
   readonly peerPaths: PathTable;
   /** Why VXLAN cannot replace a direct route, as of the last sync. */
   standbyFailure: string | undefined;
@@ -85,6 +87,7 @@ export class PodNetwork {
   constructor(options: PodNetworkOptions) {
     this.#options = options;
     this.sysctls = new Sysctls(options.paths.cniStateDir, options.sysctlRoot);
+    this.conntrackLimits = new ConntrackLimits(options.paths.cniStateDir, options.sysctlRoot);
     this.#names = kernelNames(options.paths.clusterId);
     this.peerPaths = new PathTable(this.#names, options.isWorker ?? false);
     this.#families = familiesOf(options.clusterCIDRs);
@@ -132,7 +135,8 @@ export class PodNetwork {
       );
     }
     // Values saved before a reboot say nothing about this boot.
-    if (!record && !host.links.some(({ name }) => name === this.#names.device)) await this.sysctls.forget();
+    if (!record && !host.links.some(({ name }) => name === this.#names.device))
+      await Promise.all([this.sysctls.forget(), this.conntrackLimits.forget()]);
     if (this.#options.externalPodNetwork) await removeCniConfig(paths.cniConfDir);
     await this.sync({ nodeIPs, serviceCIDRs });
     return nodeIPs;

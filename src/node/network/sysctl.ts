@@ -1,4 +1,4 @@
-import { readFile, rm, writeFile } from 'node:fs/promises';
+import { access, constants, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ignoreErrno } from '../../lib/errors/errno.ts';
 import { stateFile } from '../../lib/fs/state-file.ts';
@@ -24,9 +24,9 @@ export class Sysctls {
   readonly #file: string;
   readonly #root: string;
 
-  /** `root` overrides /proc/sys in tests. */
-  constructor(stateDir: string, root = '/proc/sys') {
-    this.#file = join(stateDir, 'sysctls.json');
+  /** `root` overrides /proc/sys in tests. Values that are restored by different rules need a `file` each. */
+  constructor(stateDir: string, root = '/proc/sys', file = 'sysctls.json') {
+    this.#file = join(stateDir, file);
     this.#root = root;
   }
 
@@ -43,6 +43,10 @@ export class Sysctls {
       savedFile.write(this.#file, { [name]: current, ...Object.fromEntries(await this.saved()) });
       await this.write(name, value);
     }
+  }
+
+  requireWritable(name: string): Promise<void> {
+    return access(join(this.#root, name), constants.W_OK);
   }
 
   /** Does not save the previous value. */

@@ -16,6 +16,7 @@ import {
 } from '../dataplane/host-state.ts';
 import { type KernelNames, kernelNames } from '../dataplane/names.ts';
 import { removeCniConfig } from './cni.ts';
+import { ConntrackLimits } from './conntrack-limits.ts';
 import { readFirewall, syncAcceptRules } from './firewall/host-firewall.ts';
 import { closeFirewalld, openingsFile } from './firewalld.ts';
 import { releaseForwarding } from './forwarding.ts';
@@ -51,6 +52,8 @@ export async function tearDownNetwork(
     await releaseForwarding(sysctls, host, device, (link, alias) =>
       execute('ip', ['link', 'set', link, 'alias', alias]),
     );
+    // Another cluster raises them again when it sees this one's links go.
+    await new ConntrackLimits(stateDir, sysctlRoot).restore();
   }
   await sysctls.forget();
 
@@ -78,6 +81,7 @@ export async function removeNetworkFiles(paths: NetworkPaths): Promise<void> {
   const { cniStateDir: stateDir } = paths;
   await removeCniConfig(paths.cniConfDir);
   await new Sysctls(stateDir).forget();
+  await new ConntrackLimits(stateDir).forget();
   await removeTree(leasesDir(stateDir));
   await rm(openingsFile(stateDir), { force: true });
   await removeNetworkRecord(stateDir);
