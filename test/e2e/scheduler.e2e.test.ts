@@ -54,7 +54,12 @@ describe.skipIf(reason !== undefined)('a plugin in TypeScript, with the built co
       for (const path of ['/healthz', '/livez', '/readyz']) expect(await get(path, 'wrong')).toBe('ok');
       await expect(get('/metrics', 'wrong')).rejects.toThrow('You must be logged in');
       await expect(get('/metrics', await tokenOf('stranger'))).rejects.toThrow('Forbidden');
-      const metrics = await get('/metrics', await tokenOf('scraper'));
+      await expect(get('/flagz', 'wrong')).rejects.toThrow('You must be logged in');
+      const scraper = await tokenOf('scraper');
+      expect(await get('/flagz', scraper)).toContain('\nsecure-port=10259\n');
+      expect(await get('/statusz', scraper)).toContain('kube-scheduler statusz');
+      expect(await get('/metrics/slis', scraper)).toContain('kubernetes_healthcheck{name="ping",type="readyz"} 1');
+      const metrics = await get('/metrics', scraper);
       expect(metrics.match(/^scheduler_pending_pods{queue="gated"} 0$/gm)).toHaveLength(1);
       expect(metrics).toMatch(/^scheduler_schedule_attempts_total.*"unschedulable"} [1-9]/m);
     } finally {

@@ -18,10 +18,11 @@ import {
   type Subject,
 } from '../../src/lib/x509/x509.ts';
 import type { ContainerRef, ServerBackend, StreamsServer } from '../../src/node/kubelet/backend/types.ts';
+import type { RuntimePod } from '../../src/node/kubelet/container/state.ts';
 import { KubeletMetrics } from '../../src/node/kubelet/metrics/kubelet-metrics.ts';
 import { type FakeRuntime, type FakeSession, fakeRuntime } from '../../src/node/kubelet/server/fake-runtime.testing.ts';
 import type { ServerLimits } from '../../src/node/kubelet/server/limits.ts';
-import { createStreamsServer } from '../../src/node/kubelet/server/server.ts';
+import { createStreamsServer, type StreamsServerOptions } from '../../src/node/kubelet/server/server.ts';
 import { testControlPlane } from './memory-control-plane.ts';
 import { storedPod } from './pods.ts';
 
@@ -66,6 +67,10 @@ function testPod(): Pod {
 export async function testKubelet(
   serve: (session: FakeSession) => void = () => {},
   limits: Partial<ServerLimits> = {},
+  {
+    runtimePods = [],
+    ...options
+  }: Partial<StreamsServerOptions> & { readonly runtimePods?: readonly RuntimePod[] } = {},
 ): Promise<TestKubelet> {
   const runtime = await fakeRuntime(serve, (request) => (request.url === '/missing' ? 'no such stream' : undefined));
   const plane = await testControlPlane({ authorizationMode: 'RBAC' });
@@ -128,6 +133,7 @@ export async function testKubelet(
     volumeUsage: async () => undefined,
     processOf: async () => process.pid,
     pods: () => [kubelet.pod],
+    runtimePods: () => runtimePods,
     pod: (namespace, name) => (namespace === 'default' && name === 'web' ? kubelet.pod : undefined),
     container: (_pod, name, previous) => containers.get(previous ? `${name}-previous` : name),
     sandbox: () => 'sandbox-1',
@@ -145,6 +151,7 @@ export async function testKubelet(
     limits,
     clock: realClock,
     log: silent,
+    ...options,
   });
   const server = await start(backend);
   const issue = (subject: Subject) => authority.issue(subject, 'client auth');

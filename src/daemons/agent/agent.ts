@@ -1,6 +1,7 @@
 import { addons } from '../../addons/catalog.ts';
 import { followAddons, nodeParts } from '../../addons/manager/exports.ts';
 import { agentNodes } from '../../kube/client/agent-nodes.ts';
+import type { ClusterVersion } from '../../kube/client/cluster-version.ts';
 import { createEventRecorder } from '../../kube/client/recorder.ts';
 import { ComponentManager, type Running } from '../../kube/component-base/component.ts';
 import { dnsServiceIP } from '../../kube/component-base/service-addresses.ts';
@@ -12,7 +13,7 @@ import { checkNode } from '../../machine/lifecycle/exports.ts';
 import { followRequests } from '../../machine/membership/cluster-settings/exports.ts';
 import { clusterPaths } from '../../machine/state/data-dir/paths.ts';
 import { followNodeAddresses } from '../../machine/state/data-dir/proxy-exceptions.ts';
-import { loadKubeletConfig, loadProviders, nodeReference } from '../../node/kubelet/exports.ts';
+import { loadKubeletConfig, loadProviders, nodeReference, zPageFeatures } from '../../node/kubelet/exports.ts';
 import { addonFiles } from './addon-files.ts';
 import { connectAgent } from './context.ts';
 import { NodeHealth } from './node-health.ts';
@@ -22,6 +23,7 @@ import { startNodePolicy } from './node-policy.ts';
 import { prepareNodeRuntime, startRuntimeWhileHeld } from './node-runtime.ts';
 import type { AgentFlags } from './options.ts';
 import { forwardPorts } from './port-forwards.ts';
+import { effectiveProxyFlags } from './proxy-flags.ts';
 import { startNodeTunnels } from './tunnel.ts';
 
 /** Starts a node: pod network, Service proxy, NetworkPolicy, add-ons and kubelet. `stop` leaves containers and rules in place. */
@@ -46,9 +48,20 @@ export async function startAgent(options: AgentFlags & { readonly log: Logger })
     if (earlyRuntime && earlyRuntime.externalPodNetwork !== externalPodNetwork)
       throw new Error("the cluster's setting --disable pod-network differs from this machine's");
     const addonsReady = Promise.withResolvers<void>();
+    // The kubelet learns the cluster's version.
+    let version: ClusterVersion | undefined;
+    const inspectedProxy = () => ({
+      ...zPageFeatures(kubelet.config, version),
+      flags: () => effectiveProxyFlags(context),
+    });
     const network = manager.add(
       'network',
-      await startNodeNetwork({ ...context, kubeletPort: kubelet.config.port, addonsReady: addonsReady.promise }),
+      await startNodeNetwork({
+        ...context,
+        kubeletPort: kubelet.config.port,
+        addonsReady: addonsReady.promise,
+        inspectedProxy,
+      }),
     );
     const policy = await startNodePolicy(context, manager);
     context.informers.start();
@@ -85,7 +98,7 @@ export async function startAgent(options: AgentFlags & { readonly log: Logger })
     await forwardPorts(context, manager);
     manager.add('tunnels', startNodeTunnels(context));
     const runtime = earlyRuntime ?? (await prepareNodeRuntime(context, kubelet.config, externalPodNetwork, manager));
-    await startNodeKubelet(context, kubelet, runtime, network, policy, health, manager);
+    version = await startNodeKubelet(context, kubelet, runtime, network, policy, health, manager);
     manager.add('machine-requests', followRequests({ ...context, nodes: agentNodes(context.informers) }));
     return manager;
   });

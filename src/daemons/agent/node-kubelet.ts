@@ -1,9 +1,14 @@
 import { services } from '../../kube/api/core/v1.gen.ts';
 import { agentNodes } from '../../kube/client/agent-nodes.ts';
+import type { ClusterVersion } from '../../kube/client/cluster-version.ts';
 import type { ComponentManager } from '../../kube/component-base/component.ts';
+import { HealthMetrics } from '../../kube/component-base/health-metrics.ts';
 import { dnsServiceIP, hostResolverIP } from '../../kube/component-base/service-addresses.ts';
+import { startTracer } from '../../kube/component-base/tracing/tracer.ts';
 import { run } from '../../lib/process/run.ts';
 import { parseExternalIPs } from '../../machine/config/addressing/ip-range.ts';
+import { agentSettings } from '../../machine/config/agent.ts';
+import { effectiveFlags } from '../../machine/config/effective-flags.ts';
 import { LOGINS_PATH, parseHostPathAlias } from '../../machine/config/node-values.ts';
 import { recordExternalRuntime } from '../../machine/lifecycle/exports.ts';
 import { startProjectDirs } from '../../machine/nodes/exports.ts';
@@ -38,7 +43,7 @@ import type { NodeNetwork } from './node-network.ts';
 import type { NodeRuntime } from './node-runtime.ts';
 import { sizedDriverOn, startSizedVolumes } from './sized-volumes.ts';
 
-/** Starts the kubelet with its CSI, local-path and sized volume plugins. */
+/** Starts the kubelet with its CSI, local-path and sized volume plugins. Returns its view of the cluster's version. */
 export async function startNodeKubelet(
   context: AgentContext,
   settings: LoadedKubeletConfig & { readonly credentialProviders: readonly Provider[] },
@@ -47,7 +52,7 @@ export async function startNodeKubelet(
   networkPolicy: NetworkPolicyHooks | undefined,
   health: NodeHealth,
   manager: ComponentManager,
-): Promise<void> {
+): Promise<ClusterVersion | undefined> {
   const { paths, nodeName, credentials, client, proxyClient, informers, clock, log } = context;
   const config = withClusterDns(settings.config, context);
   // The kubelet serves on the address of the primary family only.
@@ -88,7 +93,12 @@ export async function startNodeKubelet(
   const hasStaticPods = Boolean(config.staticPodPath || config.staticPodURL);
   recordExternalRuntime(paths, context.containerRuntimeEndpoint);
   const serviceInformer = informers.informer(services);
+  const resource = { 'service.name': 'kubelet', 'host.name': nodeName };
+  const configuration = config.tracing;
+  const tracer = configuration && manager.add('tracer', await startTracer({ configuration, resource, clock, log }));
+  const healthMetrics = new HealthMetrics();
   const kubelet = await startKubelet({
+    tracer,
     config,
     nodeLabels: settings.nodeLabels,
     credentialProviders: settings.credentialProviders,
@@ -137,6 +147,9 @@ export async function startNodeKubelet(
           ['checks', () => health.run(true)],
         ]),
         serveVolume: sized.serve,
+        flags: () => ({ ...effectiveFlags(agentSettings, context), 'data-dir': context.dataDir }),
+        healthMetrics,
+        tracer,
         tls: serving.current(),
         onTlsChange: serving.onChange,
         config,
@@ -157,7 +170,7 @@ export async function startNodeKubelet(
   });
   manager.add('kubelet', kubelet);
   if (config.healthzPort)
-    manager.add('healthz', await startHealthzServer(config.healthzPort, config.healthzBindAddress));
+    manager.add('healthz', await startHealthzServer(config.healthzPort, config.healthzBindAddress, healthMetrics));
 
   const localPath = startLocalPathAgent({
     client,
@@ -172,6 +185,7 @@ export async function startNodeKubelet(
   network.onNodeIPsChange(kubelet.setNodeIPs);
   onAddressChange((address) => credentials.setNodeIPs?.([address]));
   await health.start(context, kubelet.trySandbox, manager);
+  return kubelet.backend.version;
 }
 
 async function diagnose({ paths, containerRuntimeEndpoint }: AgentContext, config: KubeletConfig): Promise<object> {

@@ -7,6 +7,7 @@ import type { InformerFactory } from '../../kube/client/informer.ts';
 import { createEventRecorder } from '../../kube/client/recorder.ts';
 import { SyncLoop } from '../../kube/client/sync-loop.ts';
 import type { NodeDnsServer, NodeServices } from '../../kube/component-base/addon.ts';
+import type { InspectedComponent } from '../../kube/component-base/inspect/pages.ts';
 import { NODE_DNS_PORT } from '../../kube/component-base/service-addresses.ts';
 import type { Clock } from '../../lib/async/clock.ts';
 import { poll } from '../../lib/async/poll.ts';
@@ -64,6 +65,7 @@ export interface NodeNetworkOptions extends ProxyFlags {
   readonly resolvConf?: string;
   readonly containerRuntimeEndpoint?: string;
   readonly kubeletPort: number;
+  readonly inspectedProxy?: () => Omit<InspectedComponent, 'name' | 'paths'>;
   readonly serviceClusterIpRange: string;
   readonly networkSettings: NetworkSettings;
   /** The first rules and the CNI configuration wait for this, so that they include the DNS server. */
@@ -240,6 +242,7 @@ export async function startNodeNetwork(options: NodeNetworkOptions): Promise<Nod
     : startStatusServers(proxy.metrics, {
         ...bindAddresses,
         clientMetrics: options.proxyMetrics,
+        inspected: options.inspectedProxy,
         isNodeEligible,
         clock,
         log: proxyLog,

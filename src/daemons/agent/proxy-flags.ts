@@ -1,5 +1,8 @@
+import type { Flags } from '../../kube/component-base/inspect/pages.ts';
 import { PROXY_HEALTH_PORT } from '../../kube/component-base/service-addresses.ts';
 import { parseBindAddress } from '../../machine/config/addressing/bind-address.ts';
+import { agentSettings } from '../../machine/config/agent.ts';
+import { effectiveFlags } from '../../machine/config/effective-flags.ts';
 import type { ListenAddress } from '../../node/proxy/exports.ts';
 import type { AgentOptions } from './options.ts';
 
@@ -22,3 +25,13 @@ export function readProxyFlags(flags: ProxyFlags): { healthz?: ListenAddress; me
     metrics: parseBindAddress(proxyMetricsBindAddress, 'proxy-metrics-bind-address', 10249),
   };
 }
+
+const OWN_SETTING =
+  /^(proxy-.*|cluster-cidr|service-cluster-ip-range|host-port-addresses|localhost-priority|node-name)$/;
+
+/** For the proxy's /flagz, which every local user can read. */
+export const effectiveProxyFlags = (options: AgentOptions): Flags =>
+  effectiveFlags(
+    agentSettings.filter(({ name }) => OWN_SETTING.test(name)),
+    options,
+  );

@@ -10,12 +10,14 @@ import {
   startScheduler,
   warnAboutIgnoredFields,
 } from '../../control-plane/scheduler/exports.ts';
+import type { VersionAndGates } from '../../kube/api/feature-gates.ts';
 import type { Client } from '../../kube/client/client.ts';
 import { readClusterMinor } from '../../kube/client/cluster-version.ts';
 import { InformerFactory } from '../../kube/client/informer.ts';
 import { runWhileLeading } from '../../kube/client/leader-election.ts';
 import { createEventRecorder } from '../../kube/client/recorder.ts';
 import { type FeatureFlags, readFeatureFlags, warnOfUnsupportedGates } from '../../kube/component-base/features.ts';
+import type { Flags } from '../../kube/component-base/inspect/pages.ts';
 import { RemoteLiveness } from '../../kube/component-base/remote-liveness.ts';
 import { realClock as clock } from '../../lib/async/clock.ts';
 import { messageOf } from '../../lib/errors/message-of.ts';
@@ -38,7 +40,20 @@ export interface StandaloneSchedulerOptions extends Pick<FeatureFlags, 'featureG
   /** Port for health checks and metrics; disabled if absent or 0. */
   readonly securePort?: number;
   readonly bindAddress?: string;
+  readonly logLevel?: string;
 }
+
+/** A kubeconfig that is no path holds credentials. */
+const flagsOf = (options: StandaloneSchedulerOptions, isElected: boolean): Flags => ({
+  'bind-address': options.bindAddress ?? '',
+  config: options.config ?? '',
+  'data-dir': options.dataDir,
+  'feature-gates': `[${options.featureGates?.join() ?? ''}]`,
+  kubeconfig: typeof options.kubeconfig === 'string' ? options.kubeconfig : '',
+  'leader-elect': String(isElected),
+  'log-level': options.logLevel ?? '',
+  'secure-port': String(options.securePort ?? 0),
+});
 
 /**
  * Runs a scheduler as a separate HTTP client of the API server, and waits while the server is unavailable. Rejects with
@@ -49,7 +64,7 @@ export async function startStandaloneScheduler(
   log: Logger,
 ): Promise<RunningScheduler> {
   const file = options.config === undefined ? undefined : readSchedulerConfiguration(options.config, '--config');
-  inAnyVersion((minor) => readFeatureFlags(options, minor));
+  const assumed = inAnyVersion((minor) => readFeatureFlags(options, minor));
   warnAboutIgnoredFields(file?.ignored ?? [], log);
   const paths = clusterPaths(options.dataDir);
   const given = options.kubeconfig ?? file?.kubeconfig;
@@ -74,16 +89,19 @@ export async function startStandaloneScheduler(
   const { leaderElect, ...lease } = file?.leaderElection ?? readLeaderElection({}, []);
   const isElected = options.leaderElect ?? leaderElect;
   let metrics = new Registry();
+  let inForce: VersionAndGates = features ?? assumed;
   // A standby has no informers to sync.
   let isReady = isElected;
   const start = () => {
     // Reset metrics for each leadership term, like kube-scheduler, which exits when it loses the lease.
     metrics = new Registry();
     isReady = false;
-    const startWith = (known: ClusterFeatures) =>
-      startWithOwnInformers({ ...parts, ...known, ...(port && { metrics }) }, () => {
+    const startWith = (known: VersionAndGates) => {
+      inForce = known;
+      return startWithOwnInformers({ ...parts, ...known, ...(port && { metrics }) }, () => {
         isReady = true;
       });
+    };
     return features ? startWith(features) : startOnceKnown(() => clusterFeatures(options, client, log), startWith, log);
   };
   // Report an invalid profile at startup, not when the lease is acquired.
@@ -91,7 +109,16 @@ export async function startStandaloneScheduler(
     await startScheduler({ ...parts, metrics, informers: new InformerFactory(client, parts) }).stop();
   }
   const server = port
-    ? await startSchedulerServer({ address, port, client, clock, isReady: () => isReady, metrics: () => metrics })
+    ? await startSchedulerServer({
+        address,
+        port,
+        client,
+        clock,
+        isReady: () => isReady,
+        metrics: () => metrics,
+        features: () => inForce,
+        flags: () => flagsOf(options, isElected),
+      })
     : undefined;
   if (isElected) log.info({ lease: `${lease.namespace}/${lease.name}` }, 'waiting for the lease');
   const scheduler = isElected
@@ -138,12 +165,10 @@ export function startWithOwnInformers(
 const VERSION_TIMEOUT_MS = 5000;
 const VERSION_RETRY_MS = 2000;
 
-type ClusterFeatures = Pick<SchedulerOptions, 'gates' | 'minor'>;
-
 /** Scheduling for a guessed version could ignore what the cluster's own has, such as DeviceTaintRules. */
 function startOnceKnown(
-  read: () => Promise<ClusterFeatures | undefined>,
-  start: (features: ClusterFeatures) => RunningScheduler,
+  read: () => Promise<VersionAndGates | undefined>,
+  start: (features: VersionAndGates) => RunningScheduler,
   log: Logger,
 ): RunningScheduler {
   const stopped = new AbortController();
@@ -173,7 +198,7 @@ async function clusterFeatures(
   flags: FeatureFlags,
   client: Pick<Client, 'raw'>,
   log: Logger,
-): Promise<ClusterFeatures | undefined> {
+): Promise<VersionAndGates | undefined> {
   const minor = await readClusterMinor(client, AbortSignal.timeout(VERSION_TIMEOUT_MS)).catch((error: unknown) =>
     log.warn(`scheduling is blocked until the cluster's version can be read: ${messageOf(error)}`),
   );

@@ -1,6 +1,8 @@
 // The options that the flags of `skiff server` give its API server and its listener.
 
 import { NODE_LIVENESS_PATH } from '../../kube/component-base/remote-liveness.ts';
+import { effectiveFlags } from '../../machine/config/effective-flags.ts';
+import { serverSettings } from '../../machine/config/server.ts';
 import { SECRETS_ENCRYPTION_PATH, secretsEncryptionHandler } from '../../machine/membership/exports.ts';
 import { readBridgeAddress } from '../../machine/state/data-dir/bridge-address.ts';
 import type { AssemblyOptions } from './assemble.ts';
@@ -61,6 +63,9 @@ export function servingOptions({ config, storage, identity, nodes }: ServerParts
     limits,
     shutdownDelayMs,
     audit: flags,
+    tracing: config.tracing,
+    profiling: flags.profiling,
+    flags: () => ({ ...effectiveFlags(serverSettings, flags), 'data-dir': flags.dataDir }),
     denialLog: paths.refusals,
     storeState: { storeBytes: storage.bytes, isStoreFull: storage.isFull },
     async prepare({ plane }) {

@@ -16,6 +16,7 @@ import {
 } from '../../control-plane/scheduler/exports.ts';
 import { parseClusterDomain } from '../../kube/component-base/cluster-domain.ts';
 import { type FeatureFlags, readFeatureFlags } from '../../kube/component-base/features.ts';
+import { readTracingFile } from '../../kube/component-base/tracing/configuration.ts';
 import { ConfigurationError } from '../../lib/errors/configuration-error.ts';
 import { inAnyVersion, type Minor, parseMinor } from '../../lib/kubernetes-version.ts';
 import type { Logger } from '../../lib/log.ts';
@@ -112,6 +113,7 @@ export function readServerConfig(flags: ServerOptions, log: Logger) {
     admission: readAdmissionFlags(flags, new Set([...defaultOnPlugins, 'NodeRestriction' as const])),
     authorization,
     serving: readServingFlags(flags),
+    tracing: readTracingFile(flags.tracingConfigFile),
     scheduling: readSchedulerFlag(flags, log),
     ...readLimitFlags(flags),
     askedMinor,

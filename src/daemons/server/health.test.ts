@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import type { HealthPath } from '../../control-plane/apiserver/http/health.ts';
 import { StoreUnavailableError } from '../../control-plane/store/store.ts';
+import type { HealthPath } from '../../kube/component-base/health-metrics.ts';
 import { ServerHealth } from './health.ts';
 
 async function failing(health: ServerHealth, path: HealthPath, store = { get: async () => undefined as undefined }) {

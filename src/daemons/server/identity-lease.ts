@@ -66,7 +66,7 @@ export function keepIdentityLease(options: IdentityLeaseOptions): { stop(): Prom
 const ALPHABET = 'abcdefghijklmnopqrstuvwxyz234567';
 
 /** "apiserver-" and half of the host name's SHA-256 in base 32. */
-function identityOf(hostname: string): string {
+export function identityOf(hostname: string): string {
   const half = createHash('sha256').update(hostname).digest().subarray(0, 16);
   const bits = [...half].map((byte) => byte.toString(2).padStart(8, '0')).join('');
   const digits = bits.match(/.{1,5}/g) ?? [];

@@ -1,3 +1,4 @@
+import { hostname } from 'node:os';
 import {
   type AuditFlags,
   createAuditor,
@@ -7,11 +8,16 @@ import {
 } from '../../control-plane/apiserver/exports.ts';
 import { SyncLoop } from '../../kube/client/sync-loop.ts';
 import type { ComponentManager } from '../../kube/component-base/component.ts';
+import { defaultFeatures, type Features } from '../../kube/component-base/features.ts';
 import type { ServerTls } from '../../kube/component-base/http/tls-options.ts';
+import type { Flags } from '../../kube/component-base/inspect/pages.ts';
+import type { TracingConfiguration } from '../../kube/component-base/tracing/configuration.ts';
+import { startTracer } from '../../kube/component-base/tracing/tracer.ts';
 import { ignoreErrno, isErrno } from '../../lib/errors/errno.ts';
 import { Registry } from '../../lib/metrics.ts';
 import type { ControlPlane, ControlPlaneOptions } from './control-plane.ts';
 import { ServerHealth } from './health.ts';
+import { identityOf } from './identity-lease.ts';
 import { registerServerMetrics, type ServerState } from './metrics.ts';
 import { tokenIssuerHandlers } from './token-issuer.ts';
 
@@ -29,6 +35,11 @@ export interface ServingOptions extends Pick<HttpServerOptions, 'limits' | 'prox
   tls(): ServerTls;
   onTlsChange?(listener: () => void): void;
   readonly audit?: AuditFlags;
+  readonly tracing?: TracingConfiguration;
+  /** For /flagz. */
+  readonly flags?: () => Flags;
+  /** Default: true. */
+  readonly profiling?: boolean;
   /** The file that records refused requests. */
   readonly denialLog?: string;
   /** For the metrics of the store. */
@@ -47,6 +58,7 @@ type Routes = Partial<Pick<HttpServerOptions, 'core' | 'connector' | 'memberPods
 
 interface Server extends Pick<ControlPlaneOptions, 'store' | 'encryption' | 'clock' | 'log' | 'registry'> {
   readonly plane: ControlPlane;
+  readonly features?: Features;
   /** The address at which others reach this server. */
   readonly address: () => string;
 }
@@ -70,6 +82,9 @@ export async function startListener(
   const { core, authenticate, authorizer, aggregator, fairness, endpoints } = plane;
   const health = new ServerHealth(manager);
   const records = openRecords(manager, options, server);
+  const { tracing: configuration, flags, profiling } = options;
+  const resource = { 'service.name': 'apiserver', 'service.instance.id': identityOf(hostname()) };
+  const tracer = configuration && manager.add('tracer', await startTracer({ configuration, resource, clock, log }));
   const routes = await options.prepare?.(server);
   const http = createHttpServer({
     core,
@@ -82,6 +97,8 @@ export async function startListener(
     endpoints,
     log,
     registry,
+    tracer,
+    inspection: { gates: (server.features ?? defaultFeatures).gates, flags, profiling },
     ...records,
     ...routes,
     tls: options.tls(),

@@ -7,6 +7,8 @@ import { gateHistory, type Stage, stageOf, stages } from './feature-gate-history
 
 /** The gates that Skiff implements, both on and off. */
 const switchable = [
+  'ComponentFlagz',
+  'ComponentStatusz',
   'GenericWorkload',
   'GangScheduling',
   'MaxUnavailableStatefulSet',

@@ -1,7 +1,7 @@
 // The settings of a process as a document. No I/O.
 import type { Component } from './model/setting.ts';
 import { nextValue, text as plainText } from './model/types.ts';
-import { type CamelCase, type ComponentOptions, type SettingName, settingNamed } from './table.ts';
+import { type CamelCase, type ComponentOptions, camelCase, type SettingName, settingNamed } from './table.ts';
 
 /** Flags that select a cluster, join one or name its driver. They are on command lines, and are no settings. */
 type CommandFlag =
@@ -63,7 +63,6 @@ export class Config<C extends Component = Component> {
   /** All values as the process gets them. Throws if one is invalid. */
   options(): Options;
   options(): object {
-    const camelCase = (name: string) => name.replace(/-(.)/g, (_, letter: string) => letter.toUpperCase());
     return Object.fromEntries(this.names.map((name) => [camelCase(name), this.#value(name)]));
   }
 

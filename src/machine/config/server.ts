@@ -3,6 +3,7 @@ import { auditSettings } from './server/audit.ts';
 import { authenticationSettings } from './server/authentication.ts';
 import { authorizationSettings } from './server/authorization.ts';
 import { backupSettings } from './server/backup.ts';
+import { diagnosticSettings } from './server/diagnostics.ts';
 import { encryptionSettings } from './server/encryption.ts';
 import { etcdSettings } from './server/etcd.ts';
 import { featureSettings } from './server/features.ts';
@@ -21,6 +22,7 @@ export const serverSettings = [
   ...encryptionSettings,
   ...featureSettings,
   ...limitSettings,
+  ...diagnosticSettings,
   ...etcdSettings,
   ...backupSettings,
 ];

@@ -30,6 +30,8 @@ export type CamelCase<Name> = Name extends `${infer Head}-${infer Tail}`
   ? `${Head}${Capitalize<CamelCase<Tail>>}`
   : Name;
 
+export const camelCase = (name: string): string => name.replace(/-(.)/g, (_, letter: string) => letter.toUpperCase());
+
 type OptionsOf<S extends Setting> = {
   readonly [One in S as CamelCase<One['name']>]?: One['type'] extends SettingType<infer Value> ? Value : never;
 };

@@ -88,6 +88,7 @@ export async function createCore(options: KubeletOptions, manager: ComponentMana
 
   const metrics = new KubeletMetrics(clock);
   runtime.cri.onCall = (method, ms, failed) => metrics.runtimeCall(method, ms, failed);
+  runtime.cri.tracer = options.tracer;
   const workers = new PodWorkers();
   // A runtime that Skiff did not start may also hold another kubelet's pods.
   const isOwn = (pod: RuntimePod) =>

@@ -34,6 +34,7 @@ export function createBackend(options: BackendOptions): KubeletBackend {
     version: options.version,
     writableFiles: options.writableFiles,
     pods: () => workers.list().map((w) => statuses.current(w.pod)),
+    runtimePods: () => cache.pods(),
     pod: (namespace, name) => {
       const stored = informer.store.get(namespace, name);
       const staticUid = stored && mirroredUid(stored);

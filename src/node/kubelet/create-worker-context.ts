@@ -52,6 +52,7 @@ export async function createWorkerContext(core: KubeletCore, managers: NodeManag
     devices: managers.devices,
     cache: core.cache,
     metrics: core.metrics,
+    tracer: options.tracer,
     support: core.support,
     statuses: core.statuses,
     executor: await createExecutor(core, managers, images, terminator, dnsClients),

@@ -30,6 +30,7 @@ export { Terminator, type TerminatorOptions } from './runtime/terminator.ts';
 export { ServerAuth } from './server/auth.ts';
 export { startHealthzServer } from './server/healthz.ts';
 export { HttpError } from './server/http-error.ts';
+export { zPageFeatures } from './server/inspect.ts';
 export { createLimitedServer, defaultServerLimits } from './server/limits.ts';
 export { createStreamsServer, type StreamsServerOptions } from './server/server.ts';
 export { forwardConnection } from './server/spdy-port-forward.ts';

@@ -4,6 +4,7 @@ import { basename, dirname, join } from 'node:path';
 import type { Pod } from '../../kube/api/core/v1.gen.ts';
 import { allContainers } from '../../kube/api/helpers/pod-containers.ts';
 import type { EventRecorder } from '../../kube/client/recorder.ts';
+import type { Tracer } from '../../kube/component-base/tracing/tracer.ts';
 import { quantityUnits } from '../../kube/schema/scalars/quantity.ts';
 import type { Clock } from '../../lib/async/clock.ts';
 import { ignoreErrno } from '../../lib/errors/errno.ts';
@@ -39,6 +40,7 @@ export interface GarbageOptions {
   readonly cache: Pick<RuntimeCache, 'pods' | 'refresh'>;
   readonly clock: Clock;
   readonly log: Logger;
+  readonly tracer?: Tracer;
   readonly recorder: EventRecorder;
   readonly node: { kind: string; name: string; uid: string };
   /** A directory on the image file system. */
@@ -61,7 +63,8 @@ export class GarbageCollector {
   }
 
   start(): void {
-    const { clock, config, log } = this.#options;
+    const { clock, config, log, tracer } = this.#options;
+    const traced = (name: string, work: () => Promise<void>) => (tracer ? () => tracer.trace(name, {}, work) : work);
     const every = (ms: number, what: string, work: () => Promise<void>) => {
       clock.after(ms, () => {
         if (this.#stopped) return;
@@ -70,8 +73,16 @@ export class GarbageCollector {
           .finally(() => every(ms, what, work));
       });
     };
-    every(CONTAINER_GC_INTERVAL_MS, 'remove old containers', () => this.collectContainers());
-    every(IMAGE_GC_INTERVAL_MS, 'remove unused images', () => this.collectImages());
+    every(
+      CONTAINER_GC_INTERVAL_MS,
+      'remove old containers',
+      traced('Containers/GarbageCollect', () => this.collectContainers()),
+    );
+    every(
+      IMAGE_GC_INTERVAL_MS,
+      'remove unused images',
+      traced('Images/GarbageCollect', () => this.collectImages()),
+    );
     every(milliseconds(config.containerLogMonitorInterval), 'rotate logs', () => this.rotateLogs());
   }
 

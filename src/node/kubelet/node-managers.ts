@@ -190,6 +190,7 @@ function openPullRecords({ options, cri, runtime, recorder, log }: KubeletCore):
 function createGarbageCollector(core: KubeletCore, pullRecords: PullRecords): GarbageCollector {
   const { cri, cache, clock, log, recorder, imageDir, workers } = core;
   return new GarbageCollector({
+    tracer: core.options.tracer,
     config: core.options.config,
     cri,
     cache,

@@ -1,5 +1,6 @@
 import type { Service } from '../../kube/api/core/v1.gen.ts';
 import type { Client } from '../../kube/client/client.ts';
+import type { Tracer } from '../../kube/component-base/tracing/tracer.ts';
 import type { Clock } from '../../lib/async/clock.ts';
 import type { Logger } from '../../lib/log.ts';
 import type { StartStreamsServer } from './backend/types.ts';
@@ -78,5 +79,7 @@ export interface KubeletOptions {
   readonly resolvConf?: string;
   readonly clock: Clock;
   readonly log: Logger;
+  /** The caller stops it. */
+  readonly tracer?: Tracer;
   readonly random?: () => number;
 }

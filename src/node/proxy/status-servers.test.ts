@@ -2,6 +2,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { expect, test } from 'vitest';
 import { freePort } from '../../../test/support/free-port.ts';
+import { defaultFeatures } from '../../kube/component-base/features.ts';
 import { FakeClock } from '../../lib/async/clock.ts';
 import { silent } from '../../lib/log.ts';
 import { ProxyMetrics } from './metrics.ts';
@@ -21,7 +22,14 @@ test("serves kube-proxy's health and metrics endpoints, and retries ports that a
   proxy.startSync('full')([]);
   let eligible = true;
   const addresses = { healthz: healthz.address, metrics: metrics.address };
-  const servers = startStatusServers(proxy, { ...addresses, isNodeEligible: () => eligible, clock, log: silent });
+  const inspected = () => ({ ...defaultFeatures, flags: () => ({ 'node-name': 'one' }) });
+  const servers = startStatusServers(proxy, {
+    ...addresses,
+    inspected,
+    isNodeEligible: () => eligible,
+    clock,
+    log: silent,
+  });
   await expect.poll(() => clock.pending).toBe(2);
   await Promise.all([healthz.release(), metrics.release()]);
   await clock.advance(5000);
@@ -34,6 +42,11 @@ test("serves kube-proxy's health and metrics endpoints, and retries ports that a
   expect(await codes()).toEqual([503, 200, 404]);
   expect(await (await get(healthz, '/healthz')).json()).toMatchObject({ nodeEligible: false, healthy: false });
   expect(await (await get(metrics, '/proxyMode')).text()).toBe('nftables');
+  expect(await (await get(metrics, '/flagz')).text()).toMatch(/^\nkube-proxy flagz\n.*\nnode-name=one\n$/);
+  expect(await (await get(metrics, '/statusz')).text()).toContain(
+    'Paths: /flagz /healthz /metrics /proxyMode /statusz\n',
+  );
+  expect([(await get(healthz, '/flagz')).status, (await get(metrics, '/debug/pprof/')).status]).toEqual([404, 404]);
   const text = await (await get(metrics, '/metrics')).text();
   expect(text).toContain('kubeproxy_sync_proxy_rules_duration_seconds_count{ip_family="IPv4"} 1');
   expect(text).toContain('kubeproxy_proxy_healthz_total{code="503"} 2');

@@ -1,6 +1,8 @@
 import type { RequestListener, ServerResponse } from 'node:http';
+import { type InspectedComponent, sendPage, zPage } from '../../kube/component-base/inspect/pages.ts';
 import { processMetrics } from '../../kube/component-base/process-metrics.ts';
 import type { Clock } from '../../lib/async/clock.ts';
+import { messageOf } from '../../lib/errors/message-of.ts';
 import type { Logger } from '../../lib/log.ts';
 import { type Family, METRICS_TYPE, metricsText } from '../../lib/metrics.ts';
 import { joinHostPort } from '../../lib/net/ip.ts';
@@ -10,10 +12,12 @@ import type { ProxyMetrics } from './metrics.ts';
 export interface StatusServerOptions {
   /** Serves /healthz and /livez. Absent: not served. */
   readonly healthz?: ListenAddress;
-  /** Serves /metrics, /proxyMode and /healthz. Absent: not served. */
+  /** Serves /metrics, /proxyMode, /healthz and the z-pages. Absent: not served. */
   readonly metrics?: ListenAddress;
   /** Of the proxy's requests to the API server. */
   readonly clientMetrics?: Family;
+  /** For the z-pages. They need no authentication here, so the flags must be only the proxy's own. */
+  readonly inspected?: () => Omit<InspectedComponent, 'name' | 'paths'>;
   /** False while the node is being deleted, so that load balancers drain it (KEP-3836). */
   isNodeEligible(): boolean;
   readonly clock: Clock;
@@ -39,8 +43,14 @@ export function startStatusServers(proxy: ProxyMetrics, options: StatusServerOpt
     const path = request.url?.split('?')[0];
     if (path === '/proxyMode') return send(response, 200, TEXT, 'nftables');
     if (path === '/healthz') return send(response, 200, TEXT, 'ok');
-    if (path !== '/metrics') return notFound(response);
-    send(response, 200, METRICS_TYPE, metricsText(proxy.registry, options.clientMetrics, processMetrics));
+    if (path === '/metrics')
+      return send(response, 200, METRICS_TYPE, metricsText(proxy.registry, options.clientMetrics, processMetrics));
+    if (!path || !options.inspected) return notFound(response);
+    const component = { ...options.inspected(), name: 'kube-proxy', paths: ['/healthz', '/metrics', '/proxyMode'] };
+    zPage(path, request.headers.accept, component).then(
+      (page) => (page ? sendPage(response, page) : notFound(response)),
+      (error: unknown) => send(response, 500, TEXT, `${messageOf(error)}\n`),
+    );
   };
   const listen = (name: 'healthz' | 'metrics', handler: RequestListener) => {
     const address = options[name];

@@ -38,6 +38,10 @@ export interface ApiServerFlags {
   /** One, or two with a comma between. */
   readonly serviceClusterIpRange: string;
   readonly serviceNodePortRange: string;
+  readonly profiling: boolean;
+  readonly tracingConfigFile?: string;
+  /** The flags as they were given, for /flagz. */
+  readonly given: Readonly<Record<string, string>>;
   /** Given, known to kube-apiserver, and without effect here: what to warn of. */
   readonly ignored: readonly string[];
 }
@@ -74,12 +78,12 @@ const used = words(`
   admission-control-config-file default-not-ready-toleration-seconds default-unreachable-toleration-seconds
   enable-admission-plugins feature-gates runtime-config secure-port service-account-issuer service-account-key-file
   service-account-signing-key-file service-cluster-ip-range service-node-port-range tls-cert-file
-  tls-cipher-suites tls-min-version tls-private-key-file tls-sni-cert-key token-auth-file`);
+  tls-cipher-suites tls-min-version tls-private-key-file tls-sni-cert-key token-auth-file tracing-config-file`);
 
 /** Of the booleans. */
 const usedBooleans = words(`anonymous-auth audit-log-batch-throttle-enable audit-log-compress
   audit-log-truncate-enabled audit-webhook-batch-throttle-enable audit-webhook-truncate-enabled enable-bootstrap-token-auth enable-priority-and-fairness
-  service-account-extend-token-expiration shutdown-send-retry-after`);
+  profiling service-account-extend-token-expiration shutdown-send-retry-after`);
 
 /** No test can tell whether they were heeded, or what they ask for is so already: not worth a word. */
 const silentlyAccepted = words(`
@@ -87,7 +91,7 @@ const silentlyAccepted = words(`
   encryption-provider-config encryption-provider-config-automatic-reload etcd-servers
   etcd-cafile etcd-certfile etcd-keyfile etcd-prefix etcd-compaction-interval etcd-count-metric-poll-period
   etcd-db-metric-poll-interval etcd-healthcheck-timeout etcd-readycheck-timeout lease-reuse-duration-seconds
-  log-flush-frequency logging-format profiling
+  log-flush-frequency logging-format
   service-account-lookup shutdown-delay-duration storage-backend storage-media-type v vmodule watch-cache
   watch-cache-sizes`);
 
@@ -102,7 +106,7 @@ const ignored = words(`
   log-json-info-buffer-size log-text-info-buffer-size max-connection-bytes-per-sec min-compatibility-version
   min-request-timeout peer-advertise-ip peer-advertise-port peer-ca-file proxy-client-cert-file proxy-client-key-file
   show-hidden-metrics-for-version storage-initialization-timeout strict-transport-security-directives
-  tls-curve-preferences tracing-config-file`);
+  tls-curve-preferences`);
 
 /** They say who may do what, or what is to be called: to start without them would be to lie. */
 const refused = words(`
@@ -179,6 +183,9 @@ function read(values: ReadonlyMap<string, readonly string[]>, minor: Minor): Api
     features: featuresOf(list('feature-gates'), list('runtime-config'), minor),
     serviceClusterIpRange: last('service-cluster-ip-range') ?? '10.0.0.0/24',
     serviceNodePortRange: last('service-node-port-range') ?? '30000-32767',
+    profiling: isTrue(last('profiling') ?? 'true'),
+    tracingConfigFile: last('tracing-config-file'),
+    given: Object.fromEntries([...values].map(([name, all]) => [name, all.join()])),
     ignored: [...values.keys()].filter(
       (name) => !used.has(name) && !silentlyAccepted.has(name) && !usedBooleans.has(name),
     ),

@@ -16,6 +16,7 @@ import type { Store } from '../../control-plane/store/store.ts';
 import { type AssemblyOptions, startControlPlane, startSimulatedCluster } from '../../daemons/exports.ts';
 import { ComponentManager } from '../../kube/component-base/component.ts';
 import { warnOfUnsupportedGates } from '../../kube/component-base/features.ts';
+import { readTracingFile } from '../../kube/component-base/tracing/configuration.ts';
 import { type Clock, realClock } from '../../lib/async/clock.ts';
 import { readBounded } from '../../lib/fs/text-file.ts';
 import type { Logger } from '../../lib/log.ts';
@@ -120,6 +121,9 @@ async function start(options: TestApiServerOptions, manager: ComponentManager): 
       proxyHeaders: trust.frontProxies?.reads,
       limits: { ...limits, shutdownMs },
       audit: flags.audit,
+      tracing: readTracingFile(flags.tracingConfigFile),
+      profiling: flags.profiling,
+      flags: () => flags.given,
       prepare: async ({ plane: { core }, store }) => ({
         core: faults ? await injectFaults(manager, faults, { core, store, clock, log, port }) : core,
       }),

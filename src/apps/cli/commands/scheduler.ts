@@ -19,7 +19,7 @@ export function schedulerCommand(): Command {
     )
     .option(
       '--secure-port <port>',
-      'HTTPS port for /healthz, /livez, /readyz and /metrics, usually 10259 (default: disabled)',
+      'HTTPS port for health checks, /metrics, /statusz and /flagz, usually 10259 (default: disabled)',
       parsePort,
     )
     .option('--bind-address <address>', 'IP address to listen on for --secure-port', '0.0.0.0')

@@ -19,7 +19,7 @@ const SERVING = /^((bind-)?address|(secure-)?port|tls-(min-version|cipher-suites
 
 const logging = (draft: Draft) => ({
   v: draft.noEffect('Skiff has its own log levels'),
-  profiling: draft.noEffect('Skiff serves no Go profiles'),
+  profiling: draft.noEffect("this component runs in Skiff's server, so the API server's flag covers it"),
   'feature-gates': ((value, path) => planFeatures(draft, 'featureGates', splitList(value), path)) satisfies Handler,
 });
 
@@ -57,6 +57,7 @@ function apiServer(draft: Draft, mounts: NodeMounts): Handler {
       extraArgs: draft.section(
         {
           ...logging(draft),
+          profiling: serverFlag(draft, 'profiling', component, mounts),
           'runtime-config': (value, at) => planFeatures(draft, 'runtimeConfig', splitList(value), at),
           'bind-address': draft.noEffect('networking.apiServerAddress sets where the API server listens'),
           'kubelet-preferred-address-types': ownRoutes,

@@ -1,8 +1,11 @@
 /** Proxies requests to extension API servers. */
+
 import type { IncomingMessage, OutgoingHttpHeaders } from 'node:http';
+import { traceHttpCall } from '../../../kube/component-base/tracing/http.ts';
 import { readBody } from '../http/encoding/bodies.ts';
 import type { Request } from '../http/request/request.ts';
 import { commonHeaders, respondText } from '../http/request/response.ts';
+import { ownPath } from '../http/tracing.ts';
 import { type Exchange, hopByHop, type Upgrade } from '../http/transport/exchange.ts';
 import { relay, relayedHeaders } from '../http/upstream/forward.ts';
 import { forwardableHeaders, forwardablePath } from '../http/upstream/forwardable.ts';
@@ -32,15 +35,19 @@ export async function proxyRequest(request: Request, server: RemoteServer, bodyL
     delete headers['content-length'];
     headers['x-forwarded-proto'] = 'https';
     headers['x-forwarded-uri'] = exchange.url.split('?', 1)[0];
-    const answer = await server.ask({
-      method,
-      path: forwardablePath(info.path, exchange),
-      headers,
-      user,
-      body,
-      signal: exchange.signal,
-    });
-    await passOn(exchange, answer, own);
+    const path = forwardablePath(info.path, exchange);
+    const ask = (trace?: Record<string, string>) =>
+      server.ask({ method, path, headers: { ...headers, ...trace }, user, body, signal: exchange.signal });
+    if (!request.span) return await passOn(exchange, await ask(), own);
+    // It belongs to the client's trace, which is not continued for every client.
+    delete headers.tracestate;
+    const { name, namespace, port = 443 } = server.service.spec.service ?? {};
+    const url = `https://${name}.${namespace}.svc:${port}${ownPath(info)}`;
+    await passOn(
+      exchange,
+      await traceHttpCall(request.span, { method, url }, ask, ({ statusCode }) => statusCode),
+      own,
+    );
   } catch (error) {
     if (!(error instanceof RemoteError) || exchange.status !== 0) throw error;
     respondText(exchange, 503, `error trying to reach service: ${error.message}\n`);

@@ -1,4 +1,9 @@
-import { type Availability, isAvailable, type VersionAndGates } from '../../../kube/api/feature-gates.ts';
+import {
+  type Availability,
+  type FeatureGate,
+  isAvailable,
+  type VersionAndGates,
+} from '../../../kube/api/feature-gates.ts';
 import type { PolicyRule } from '../../../kube/api/rbac/v1.gen.ts';
 
 /*
@@ -36,9 +41,24 @@ export interface DefaultRule extends PolicyRule {
 export const when = (availability: Availability, ...rules: readonly PolicyRule[]): DefaultRule[] =>
   rules.map((rule) => ({ ...rule, availability }));
 
+const gatedPaths: Readonly<Record<string, FeatureGate>> = {
+  '/flagz': 'ComponentFlagz',
+  '/statusz': 'ComponentStatusz',
+};
+
+const withServedPaths = (rule: PolicyRule, cluster: VersionAndGates): PolicyRule =>
+  rule.nonResourceURLs
+    ? {
+        ...rule,
+        nonResourceURLs: rule.nonResourceURLs.filter((path) => isAvailable({ gate: gatedPaths[path] }, cluster)),
+      }
+    : rule;
+
 /** The rules that a cluster has. */
 export const rulesIn = (cluster: VersionAndGates, rules: readonly DefaultRule[] = []): PolicyRule[] =>
-  rules.flatMap(({ availability, ...rule }) => (!availability || isAvailable(availability, cluster) ? [rule] : []));
+  rules.flatMap(({ availability, ...rule }) =>
+    !availability || isAvailable(availability, cluster) ? [withServedPaths(rule, cluster)] : [],
+  );
 
 /** Rules of the roles "system:controller:NAME", each bound to the service account kube-system/NAME. */
 export const controllerRules: Readonly<Record<string, readonly DefaultRule[]>> = {
@@ -479,14 +499,7 @@ export const clusterRoleRules: Readonly<Record<string, readonly DefaultRule[]>> 
   ],
   'system:cluster-trust-bundle-discovery': when({ since: 37 }, on(read, 'certificates.k8s.io', 'clustertrustbundles')),
   'system:monitoring': [
-    ...when(
-      { removed: 36 },
-      paths('get', '/healthz /healthz/* /livez /livez/* /metrics /metrics/slis /readyz /readyz/*'),
-    ),
-    ...when(
-      { since: 36 },
-      paths('get', '/flagz /healthz /healthz/* /livez /livez/* /metrics /metrics/slis /readyz /readyz/* /statusz'),
-    ),
+    paths('get', '/flagz /healthz /healthz/* /livez /livez/* /metrics /metrics/slis /readyz /readyz/* /statusz'),
     on('get', 'core', 'nodes/metrics'),
   ],
   'system:node': [

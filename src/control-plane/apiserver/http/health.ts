@@ -1,5 +1,5 @@
+import type { HealthMetrics, HealthPath } from '../../../kube/component-base/health-metrics.ts';
 import type { Logger } from '../../../lib/log.ts';
-import { type Family, labelText, type Registry, Values } from '../../../lib/metrics.ts';
 import type { PathHandler, PathRouter } from './request/path-router.ts';
 import { commonHeaders, respondText } from './request/response.ts';
 
@@ -9,36 +9,6 @@ export interface HealthCheck {
   check(): string | undefined | Promise<string | undefined>;
   /** Paths that skip this check. A starting server is live but not ready. */
   readonly except?: readonly HealthPath[];
-}
-
-export type HealthPath = '/healthz' | '/livez' | '/readyz';
-
-/**
- * The last result and result counts of each check, also served at /metrics/slis.
- * https://kubernetes.io/docs/reference/instrumentation/slis/
- */
-export class HealthMetrics implements Family {
-  readonly #state = new Values(
-    'gauge',
-    'kubernetes_healthcheck',
-    '[STABLE] Result of a health check: 1 if healthy, 0 if not.',
-  );
-  readonly #asked = new Values('counter', 'kubernetes_healthchecks_total', '[STABLE] Health check results by status.');
-
-  constructor(registry: Registry) {
-    registry.add(this);
-  }
-
-  observe(name: string, path: HealthPath, well: boolean): void {
-    const type = path.slice(1);
-    this.#state.set(labelText({ name, type }), well ? 1 : 0);
-    this.#asked.add(labelText({ name, status: well ? 'success' : 'error', type }));
-  }
-
-  render(lines: string[]): void {
-    this.#state.render(lines);
-    this.#asked.render(lines);
-  }
 }
 
 const ping: HealthCheck = { name: 'ping', check: () => undefined };

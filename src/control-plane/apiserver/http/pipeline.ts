@@ -2,6 +2,7 @@ import { ApiError, errors } from '../../../kube/api/machinery/errors.ts';
 import type { AddonEndpoint } from '../../../kube/component-base/addon-endpoint.ts';
 import type { UserInfo } from '../../../kube/component-base/authentication/user.ts';
 import { groups } from '../../../kube/component-base/authentication/users.ts';
+import type { Span, Tracer } from '../../../kube/component-base/tracing/tracer.ts';
 import { parseDuration } from '../../../kube/schema/scalars/duration.ts';
 import { isError } from '../../../lib/errors/is-error.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
@@ -33,6 +34,7 @@ import { Request } from './request/request.ts';
 import { commonHeaders, respondError, respondText } from './request/response.ts';
 import { RequestTiming } from './request/timing.ts';
 import { type ResourceServices, serveResource } from './resources.ts';
+import { traceHandler, traceRequest } from './tracing.ts';
 import { ClientGoneError, type Exchange } from './transport/exchange.ts';
 import { isLongRunning, parseRequestInfo, type RequestInfo } from './transport/request-info.ts';
 
@@ -55,14 +57,15 @@ export interface PipelineOptions extends ResourceServices {
   readonly aggregator: Aggregator | undefined;
   readonly auditor: Auditor | undefined;
   readonly refusals: DenialLog | undefined;
+  readonly tracer: Tracer | undefined;
   /** Without API Priority and Fairness, only the max-in-flight limits apply. */
   readonly fairness: Fairness | undefined;
   readonly log: Logger;
 }
 
 /**
- * The handler chain of every request, in order: limits, request info, authentication, impersonation, flow control,
- * metrics, then either a resource handler (where the core authorizes) or authorization and a path handler. This is the
+ * The handler chain of every request, in order: limits, request info, authentication, tracing, impersonation, flow
+ * control, metrics, then either a resource handler (where the core authorizes) or authorization and a path handler. This is the
  * only place where a thrown error becomes a Status.
  */
 export function createPipeline(options: PipelineOptions): {
@@ -95,7 +98,8 @@ async function serve(options: PipelineOptions, inFlightLimiter: InFlightLimiter,
   let endDeadline: (() => void) | undefined;
   let leave: (() => void) | undefined;
   let ticket: Ticket<PriorityLevel> | undefined;
-  const { fairness } = options;
+  let handlerSpan: Span | undefined;
+  const { fairness, tracer } = options;
   const { claim } = original;
   claim.onEvicted = () => evicted(options, { exchange, info: known, requestor, user: request?.user ?? requestor });
   try {
@@ -119,6 +123,7 @@ async function serve(options: PipelineOptions, inFlightLimiter: InFlightLimiter,
     const isCounted = found instanceof Promise;
     if (isCounted) countRequest(original, info, long);
     requestor = isCounted ? await found : found;
+    const span = tracer && traceRequest(tracer, { exchange, info, query, requestor, ageMs: timing.seconds * 1000 });
     if (requestor?.groups.includes(groups.unauthenticated)) exchange.connection.retire?.();
     if (!requestor) throw deniedBy(errors.unauthorized(), { by: 'authenticator', why: NO_CREDENTIALS });
     claim.moveTo(tenantOf(requestor));
@@ -168,6 +173,11 @@ async function serve(options: PipelineOptions, inFlightLimiter: InFlightLimiter,
     request = new Request(exchange, info, query, user, timing, audited?.record);
     const aggregator = options.aggregator?.has(info.path) ? options.aggregator : undefined;
     done = options.metrics.start(request, aggregator ? undefined : classify(options, request));
+    if (span) {
+      request.span = span;
+      handlerSpan = traceHandler(request);
+      if (handlerSpan) request.span = handlerSpan;
+    }
     await dispatch(options, request, aggregator);
   } catch (error) {
     if (error instanceof ApiError) {
@@ -183,6 +193,7 @@ async function serve(options: PipelineOptions, inFlightLimiter: InFlightLimiter,
     answerError(options.log, exchange, request, error);
   } finally {
     claim.finishWork();
+    handlerSpan?.end();
     const [own, record, finish] = [ticket, audited?.record, done];
     // A watch holds seats only until it is established, which is when its handler returns.
     if (own && fairness) runOrDefer(original, own.info.verb !== 'watch', () => fairness.leave(own));

@@ -1,9 +1,11 @@
 import type { Duplex } from 'node:stream';
 import type { AddonEndpoint } from '../../../kube/component-base/addon-endpoint.ts';
+import { HealthMetrics } from '../../../kube/component-base/health-metrics.ts';
 import { Connection, type HeaderTest } from '../../../kube/component-base/http/connection.ts';
 import { defaultLimits, type Limits } from '../../../kube/component-base/http/limits.ts';
 import type { ServerTls } from '../../../kube/component-base/http/tls-options.ts';
 import type { MemberPodsSlot } from '../../../kube/component-base/member-pods.ts';
+import type { Tracer } from '../../../kube/component-base/tracing/tracer.ts';
 import { type Clock, realClock } from '../../../lib/async/clock.ts';
 import type { Logger } from '../../../lib/log.ts';
 import type { Claim, MemoryBudget } from '../../../lib/memory/memory-budget.ts';
@@ -22,8 +24,9 @@ import type { ApiCore } from '../interfaces/core.ts';
 import { whileServed } from '../metrics/served.ts';
 import { Discovery } from './discovery.ts';
 import { checkRouteAccepts, plainJson, withPretty } from './encoding/negotiate.ts';
-import { type HealthCheck, HealthMetrics, installHealth } from './health.ts';
+import { type HealthCheck, installHealth } from './health.ts';
 import { Http2Connection } from './http2/connection.ts';
+import { type InspectionOptions, installInspection } from './inspect.ts';
 import { RequestMetrics } from './metrics.ts';
 import { OpenClients, type Revocations } from './open-clients.ts';
 import { installOpenApi } from './openapi.ts';
@@ -64,6 +67,10 @@ export interface HttpServerOptions {
   readonly aggregator?: Aggregator;
   /** The caller closes it. */
   readonly auditor?: Auditor;
+  /** The caller stops it. */
+  readonly tracer?: Tracer;
+  /** Without it, there are no z-pages and no profiles. */
+  readonly inspection?: InspectionOptions;
   /** The denial log. */
   readonly refusals?: DenialLog;
   /** The caller closes it. Without it, only the max-in-flight limits apply. */
@@ -98,7 +105,8 @@ export function createHttpServer(options: HttpServerOptions): HttpServer {
   const isServed = whileServed(core.resources);
   const metrics = new RequestMetrics(isServed);
   const registry = options.registry ?? new Registry();
-  const health = new HealthMetrics(registry);
+  const health = new HealthMetrics();
+  registry.add(health);
   const paths = new PathRouter();
   const endless = new Set<() => void>();
   let address = '';
@@ -124,6 +132,8 @@ export function createHttpServer(options: HttpServerOptions): HttpServer {
   paths.add('/metrics/slis', showMetrics(health));
   for (const [path, handler] of Object.entries(options.handlers ?? {})) paths.add(path, handler);
   if (options.fairness) installFairnessDebug(paths, options.fairness);
+  if (options.inspection)
+    installInspection(paths, options.inspection, core.resources.model.minor, options.clock ?? realClock);
   const index: PathHandler = ({ exchange }) => {
     const all = new Set([...paths.listed.filter((path) => !path.endsWith('/')), ...discovery.paths()]);
     return respondJson(exchange, 200, Buffer.from(JSON.stringify({ paths: [...all].sort() }, null, 2)), plainJson);
@@ -153,6 +163,7 @@ export function createHttpServer(options: HttpServerOptions): HttpServer {
     fairness: options.fairness,
     auditor: options.auditor,
     refusals: options.refusals,
+    tracer: options.tracer,
     log,
   });
 

@@ -2,6 +2,7 @@ import type { CustomResourceDefinition } from '../../../kube/api/apiextensions/v
 import type { ApiError } from '../../../kube/api/machinery/errors.ts';
 import type { KubeObject, Mutable } from '../../../kube/api/machinery/resource.ts';
 import type { UserInfo } from '../../../kube/component-base/authentication/user.ts';
+import type { Span } from '../../../kube/component-base/tracing/tracer.ts';
 import type { ObjectSchema, ResourceData } from '../../../kube/schema/model.ts';
 import type { Model } from '../../../kube/schema/resolve.ts';
 import type { Claim } from '../../../lib/memory/memory-budget.ts';
@@ -114,6 +115,8 @@ export interface RequestContext {
   readonly observer?: RequestObserver;
   /** Leaves waits for webhooks out of the latency SLI. Absent in process. */
   readonly timing?: { exclude<T>(wait: Promise<T>): Promise<T> };
+  /** The parent of the spans of webhook calls. Absent in process, and without tracing. */
+  readonly span?: Span;
 }
 
 /**

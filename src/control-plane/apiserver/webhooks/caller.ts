@@ -1,5 +1,4 @@
 /** Calls one mutating or validating webhook. */
-import type { MutatingWebhook, ValidatingWebhook } from '../../../kube/api/admissionregistration/v1.gen.ts';
 import { errors } from '../../../kube/api/machinery/errors.ts';
 import type { WebhookClient } from '../../../kube/component-base/webhook/client.ts';
 import { WebhookCallError } from '../../../kube/component-base/webhook/response.ts';
@@ -38,14 +37,15 @@ const withoutSideEffects: ReadonlySet<string> = new Set(['None', 'NoneOnDryRun']
  */
 export async function callWebhook(
   client: WebhookClient,
-  { webhook }: Hook,
+  hook: Hook,
   attributes: Attributes,
   invocation: Invocation,
   mutating: boolean,
 ): Promise<WebhookResponse> {
+  const { webhook } = hook;
   const { context, dryRun } = attributes.request;
   if (dryRun && !withoutSideEffects.has(webhook.sideEffects)) throw dryRunUnsupported(webhook.name);
-  const answer = await answerOf(client, webhook, attributes, invocation, mutating);
+  const answer = await answerOf(client, hook, attributes, invocation, mutating);
   for (const [key, value] of Object.entries(answer.auditAnnotations))
     context.audit?.add(`${webhook.name}/${key}`, value);
   for (const warning of answer.warnings) context.warn(warning);
@@ -55,7 +55,7 @@ export async function callWebhook(
 
 async function answerOf(
   client: WebhookClient,
-  webhook: MutatingWebhook | ValidatingWebhook,
+  { webhook, configuration }: Hook,
   attributes: Attributes,
   invocation: Invocation,
   mutating: boolean,
@@ -68,9 +68,18 @@ async function answerOf(
     const why = 'webhook does not accept known AdmissionReview versions (v1, v1beta1)';
     throw new WebhookCallFailed(name, `could not create admission objects: ${why}`, 400);
   }
+  const { context, target, operation } = attributes.request;
+  const span = context.span?.child(`Call ${mutating ? 'mutating' : 'validating'} webhook`, {
+    configuration,
+    webhook: name,
+    resource: `${target.resource.group}/${target.resource.version}, Resource=${target.resource.data.resource}`,
+    subresource: target.subresource,
+    operation,
+    UID: review.uid,
+  });
   try {
-    const { signal, timing } = attributes.request.context;
-    const call = client.call(clientConfig, review.body, { timeoutMs: timeoutSeconds * 1000, signal });
+    const { signal, timing } = context;
+    const call = client.call(clientConfig, review.body, { timeoutMs: timeoutSeconds * 1000, signal, span });
     return readReview(review, mutating, await (timing?.exclude(call) ?? call));
   } catch (error) {
     if (error instanceof InvalidResponseError)
@@ -81,6 +90,8 @@ async function answerOf(
       throw new WebhookCallFailed(name, `failed to call webhook: ${error.message}`, error.code);
     }
     throw error;
+  } finally {
+    span?.end();
   }
 }
 

@@ -9,6 +9,8 @@ import { posix } from 'node:path';
 import type { Clock } from '../../../lib/async/clock.ts';
 import { proxyAgent } from '../../../lib/net/proxy/agent.ts';
 import { type Destination, tunnelAgent } from '../node-tunnel.ts';
+import { traceHttpCall } from '../tracing/http.ts';
+import type { Span } from '../tracing/tracer.ts';
 import type { KubeconfigUser } from './kubeconfig.ts';
 import { postRequest } from './post.ts';
 import { readWebhookResponse, WebhookCallError } from './response.ts';
@@ -32,6 +34,8 @@ export interface CallOptions {
   readonly signal?: AbortSignal | undefined;
   /** Maximum response size. Default 10 MiB. */
   readonly maxBytes?: number;
+  /** The call gets a span below it, which the webhook can continue. */
+  readonly span?: Span | undefined;
 }
 
 const MAX_BYTES = 10 * 1024 * 1024;
@@ -82,8 +86,18 @@ export class WebhookClient {
       where = { ...where, ...certificateOf(client.user), path: `${where.path}${query}`, agent: client.agent, signal };
       const authorization = client.user?.authorization?.();
       if (authorization !== undefined) where.headers = { ...where.headers, authorization };
-      const answer = await postRequest(where, bytes, options.maxBytes ?? MAX_BYTES);
-      return readWebhookResponse(answer);
+      const post = (trace?: Record<string, string>) =>
+        postRequest(
+          trace ? { ...where, headers: { ...where.headers, ...trace } } : where,
+          bytes,
+          options.maxBytes ?? MAX_BYTES,
+        );
+      const { span } = options;
+      // The path of a URL may hold a token.
+      const answer = span
+        ? traceHttpCall(span, { method: 'POST', url: new URL(client.address).origin }, post, ({ status }) => status)
+        : post();
+      return readWebhookResponse(await answer);
     } catch (error) {
       if (error instanceof WebhookCallError) throw error;
       if (options.signal?.aborted) throw failed('context canceled');

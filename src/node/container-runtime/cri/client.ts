@@ -1,9 +1,11 @@
 import type { MethodDefinition } from '@grpc/grpc-js';
 import { type Client, type ClientReadableStream, Metadata } from '@grpc/grpc-js';
+import type { Tracer } from '../../../kube/component-base/tracing/tracer.ts';
 import { jsonParse } from '../../../lib/json-parse.ts';
 import { loadProto, type Methods } from '../../../lib/proto.ts';
 import { callUnary, containerdNamespace, openChannel } from '../util/grpc.ts';
 import { RpcError } from '../util/rpc-error.ts';
+import { traceRpc } from '../util/trace-rpc.ts';
 import {
   containerdContainersProto,
   containerdEventsProto,
@@ -68,6 +70,8 @@ export class CriClient {
   readonly endpoint: string;
   /** Called after each call, with its duration. */
   onCall: ((method: string, ms: number, failed: boolean) => void) | undefined;
+  /** If set, each CRI call gets a span, which the runtime can continue. */
+  tracer: Tracer | undefined;
   readonly #channel: Client;
   #sandboxesInCreation = 0;
   /** The calls in progress, by the ID of their container or sandbox. */
@@ -401,8 +405,10 @@ export class CriClient {
   ): Promise<R> {
     const started = performance.now();
     const finished = (failed: boolean) => () => this.onCall?.(name, performance.now() - started, failed);
-    const call = callUnary<R>(this.#channel, service, name, request, timeoutMs, metadata, signal);
-    if (service === this.#runtime || service === this.#image) call.then(finished(false), finished(true));
+    const isCri = service === this.#runtime || service === this.#image;
+    const send = () => callUnary<R>(this.#channel, service, name, request, timeoutMs, metadata, signal);
+    const call = isCri && this.tracer ? traceRpc(this.tracer, service[name]?.path ?? name, metadata, send) : send();
+    if (isCri) call.then(finished(false), finished(true));
     return call;
   }
 }

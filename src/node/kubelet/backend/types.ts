@@ -3,6 +3,7 @@ import type { ClusterVersion } from '../../../kube/client/cluster-version.ts';
 import type { Family } from '../../../lib/metrics.ts';
 import type { CriClient } from '../../container-runtime/cri/client.ts';
 import type { GroupUsage } from '../cgroups/usage.ts';
+import type { RuntimePod } from '../container/state.ts';
 import type { VolumeUsage } from '../volumes/util/volume-usage.ts';
 
 /** A container instance, for logs and streams. */
@@ -29,6 +30,8 @@ export interface KubeletBackend {
   readonly metrics: { readonly kubelet: Family; readonly probes: Family };
   /** Pods bound to this node, with their newest status. */
   pods(): readonly Pod[];
+  /** The pods in the runtime, as last read. */
+  runtimePods(): Iterable<RuntimePod>;
   pod(namespace: string, name: string): Pod | undefined;
   /** The newest instance of a container (init, ephemeral or ordinary), or the one before it. */
   container(pod: Pod, container: string, previous?: boolean): ContainerRef | undefined;

@@ -135,3 +135,15 @@ test.each([
 ])('refuses the flags %j', (flags, message) => {
   expect(() => loadKubeletConfig(flags)).toThrow(message);
 });
+
+test('tracing is off unless the field is there, even empty', () => {
+  expect(load('tracing: null').config.tracing).toBeUndefined();
+  expect(load('tracing: {}').config.tracing).toEqual({});
+  expect(load('tracing: {endpoint: "otel:4317", samplingRatePerMillion: 0}')).toMatchObject({
+    warnings: [],
+    config: { tracing: { endpoint: 'otel:4317', samplingRatePerMillion: 0 } },
+  });
+  expect(() => load('tracing: {samplingRatePerMillion: -1}')).toThrow(
+    'tracing: samplingRatePerMillion: -1 is not between',
+  );
+});

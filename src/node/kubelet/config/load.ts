@@ -100,7 +100,7 @@ function readFields(file: string, flag: string, warnings: string[]): JsonObject 
 }
 
 function isUnset({ keepsZero, schema }: Setting<unknown>, value: unknown): boolean {
-  if (schema.type && isJsonObject(value)) return Object.values(value).every(isZero);
+  if (schema.type && isJsonObject(value) && !keepsZero) return Object.values(value).every(isZero);
   return value === null || (isZero(value) && !keepsZero);
 }
 

@@ -7,6 +7,11 @@ import {
   qualifiedNameProblems,
 } from '../../../kube/api/machinery/names.ts';
 import { parseCipherSuites, parseTlsVersion } from '../../../kube/component-base/http/tls-names.ts';
+import {
+  type TracingConfiguration,
+  tracingFields,
+  tracingProblem,
+} from '../../../kube/component-base/tracing/configuration.ts';
 import { quote } from '../../../kube/schema/messages/quote.ts';
 import { quantityNumber } from '../../../kube/schema/scalars/quantity.ts';
 import { parseCpuSet } from './cpu-set.ts';
@@ -110,6 +115,15 @@ const headers: Setting<Readonly<Record<string, unknown>>> = {
 
 const featureGates: Setting<Readonly<Record<string, boolean>>> = { schema: { map: 'bool' }, default: {} };
 
+/** An empty one also turns tracing on, for the requests of callers that sample. */
+const tracing: Setting<TracingConfiguration | undefined> = {
+  schema: { type: 'TracingConfiguration' },
+  types: { TracingConfiguration: tracingFields },
+  default: undefined,
+  keepsZero: true,
+  check: (given) => given && tracingProblem(given),
+};
+
 const SECOND = 1_000;
 const YEARS = 100 * 365 * 86_400 * SECOND;
 
@@ -146,6 +160,8 @@ export const settings = {
   tlsCipherSuites: { ...strings(), check: (names: readonly string[]) => void parseCipherSuites(names) },
   enableDebuggingHandlers: bool(true),
   enableSystemLogHandler: bool(true),
+  enableProfilingHandler: bool(true),
+  tracing,
   streamingConnectionIdleTimeout: duration('4h0m0s', SECOND),
 
   // Static pods

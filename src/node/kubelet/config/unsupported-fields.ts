@@ -19,7 +19,6 @@ const FIXED_KEYS = "the node's own keys are always ECDSA-P256";
 const FIXED_CACHE = 'tokens are cached for 2m, allowed requests for 5m and denied ones for 30s';
 const NO_RATE_LIMIT = 'Skiff has no such rate limit';
 const NO_IPTABLES = 'Skiff uses nftables';
-const NO_PROFILING = 'Skiff serves no /debug endpoints';
 const LOG_FLAG = 'the agent logs JSON lines at its --log-level';
 const NO_MEMORY_QOS = 'Skiff sets neither memory.high nor memory.min';
 const NO_MOVING = 'Skiff moves no processes between cgroups';
@@ -80,12 +79,10 @@ export const unsupportedFields: Readonly<Record<string, Unsupported>> = {
   makeIPTablesUtilChains: ignored(NO_IPTABLES, false),
   iptablesMasqueradeBit: ignored(NO_IPTABLES, 14),
   iptablesDropBit: ignored(NO_IPTABLES, 15),
-  enableProfilingHandler: ignored(NO_PROFILING, false),
-  enableContentionProfiling: ignored(NO_PROFILING, false),
-  enableDebugFlagsHandler: ignored(NO_PROFILING, false),
+  enableContentionProfiling: ignored('Skiff serves only CPU profiles', false),
+  enableDebugFlagsHandler: ignored(LOG_FLAG, false),
   enableSystemLogQuery: ignored('/logs serves files, and does not query the journal', false),
   showHiddenMetricsForVersion: ignored('Skiff has no hidden metrics'),
-  tracing: ignored('Skiff exports no traces'),
   'logging.format': ignored(LOG_FLAG, 'json'),
   'logging.verbosity': ignored(LOG_FLAG),
   'logging.vmodule': ignored(LOG_FLAG),

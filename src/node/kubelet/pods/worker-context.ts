@@ -1,5 +1,6 @@
 import type { Pod } from '../../../kube/api/core/v1.gen.ts';
 import type { EventRecorder } from '../../../kube/client/recorder.ts';
+import type { Tracer } from '../../../kube/component-base/tracing/tracer.ts';
 import type { Clock } from '../../../lib/async/clock.ts';
 import type { Logger } from '../../../lib/log.ts';
 import type { KeyedBackoff } from '../../container-runtime/util/backoff.ts';
@@ -21,6 +22,7 @@ import type { StatusManager } from './status-manager.ts';
 /** What all pods' workers share. */
 export interface WorkerContext extends StartGateOptions {
   readonly metrics: KubeletMetrics;
+  readonly tracer?: Tracer;
   readonly cache: RuntimeCache;
   readonly executor: Executor;
   readonly terminator: Terminator;

@@ -29,6 +29,7 @@ import { PodStarter } from './starter.ts';
 import { podStatus } from './status.ts';
 import { isStatusUpdate } from './status-update.ts';
 import { stopWithRetries } from './stop-with-retries.ts';
+import { traceSync } from './trace-sync.ts';
 import type { WorkerContext } from './worker-context.ts';
 
 const SANDBOX_LOST = {
@@ -248,8 +249,10 @@ export class PodWorker {
       allocation.observe(pod, runtime, this.#context.volumeResizes(pod).length > 0);
     }
     if (this.#stage === 'running' && this.#mustEnd(pod)) this.#end();
-    if (this.#stage === 'running') return this.#keepRunning(pod, runtime);
-    return this.#terminate(pod, runtime);
+    const isRunning = this.#stage === 'running';
+    const sync = () => (isRunning ? this.#keepRunning(pod, runtime) : this.#terminate(pod, runtime));
+    const { tracer } = this.#context;
+    return tracer ? traceSync(tracer, { pod, runtime, isRunning }, sync) : sync();
   }
 
   async #admit(runs: boolean): Promise<void> {

@@ -157,7 +157,10 @@ function subresourcesOf(path: string): string[] {
   if (under('/metrics')) return ['metrics'];
   if (under('/logs')) return ['log'];
   if (under('/checkpoint')) return ['checkpoint'];
-  if (under('/pods')) return ['pods', 'proxy'];
+  // Kubernetes takes only "statusz", which no default role grants, so the API server could not proxy to the page.
+  if (under('/statusz')) return ['statusz', 'proxy'];
+  if (under('/flagz')) return ['configz'];
+  if (under('/pods') || under('/runningpods')) return ['pods', 'proxy'];
   if (under('/configz')) return ['configz', 'proxy'];
   if (under('/healthz')) return ['healthz', 'proxy'];
   return ['proxy'];

@@ -7,6 +7,8 @@ import { type TestKubelet, testKubelet } from '../../../../test/support/test-kub
 import type { TokenRequest } from '../../../kube/api/authentication/v1.gen.ts';
 import { type ContainerStatus, type Pod, serviceaccounts } from '../../../kube/api/core/v1.gen.ts';
 import { clusterrolebindings, clusterroles } from '../../../kube/api/rbac/v1.gen.ts';
+import { kubeletConfig } from '../config/load.ts';
+import type { RuntimeContainerState, RuntimePod } from '../container/state.ts';
 import { logTime } from './log-reader.ts';
 
 let kubelet: TestKubelet;
@@ -117,6 +119,61 @@ describe('authentication and authorization', () => {
     expect(await get('/metrics/resource', options)).toMatch(
       /^403 Forbidden \(user=system:serviceaccount:kube-system:metrics, verb=get, /,
     );
+  });
+});
+
+describe('diagnostics', () => {
+  const restart = async (options: Parameters<typeof testKubelet>[2]) => {
+    await kubelet[Symbol.asyncDispose]();
+    kubelet = await testKubelet(undefined, undefined, options);
+  };
+
+  it.each([
+    ['/statusz', 'statusz proxy'],
+    ['/flagz', 'configz'],
+    ['/runningpods/', 'pods proxy'],
+    ['/metrics/slis', 'metrics'],
+    ['/debug/pprof/profile?seconds=1', 'proxy'],
+  ])('%s needs one of the subresources [%s]', async (path, subresources) => {
+    const certificate = kubelet.certificate({ commonName: 'jane', organizations: [] });
+    expect(await get(path, { certificate })).toContain(`subresource(s)=[${subresources}]`);
+    expect(await get(path)).toMatch(/^200 /);
+  });
+
+  it('follows the configuration', async () => {
+    const config = kubeletConfig({ enableProfilingHandler: false, featureGates: { ComponentStatusz: false } });
+    await restart({ config, flags: () => ({ 'max-pods': '7' }) });
+    expect(await get('/debug/pprof/profile')).toBe('405 profiling endpoint is disabled.\n');
+    expect(await get('/flagz')).toMatch(/^200 \nkubelet flagz\n.*\nmax-pods=7\n$/);
+    expect(await get('/statusz')).toMatch(/^404 /);
+    await restart({ config: kubeletConfig({ enableDebuggingHandlers: false }) });
+    for (const path of ['/debug/pprof/profile', '/runningpods/', '/flagz'])
+      expect(await get(path)).toBe('405 Debug endpoints are disabled.\n');
+  });
+
+  it('lists the pods that have a ready sandbox or a running container', async () => {
+    const pod = (name: string, ready: boolean, state: RuntimeContainerState): RuntimePod => {
+      const times = { createdAt: 1, startedAt: 1, finishedAt: 0, graceSeconds: 30, restartCount: 0, exitCode: 0 };
+      const texts = { id: 'c', sandboxId: 's', hash: '', reason: '', message: '', imageId: '', logPath: '' };
+      const containers = [{ ...times, ...texts, name: 'main', image: 'web:1', state }];
+      return {
+        name,
+        namespace: 'a',
+        uid: name,
+        containers,
+        sandboxes: [{ id: 's', attempt: 0, ready, createdAt: 1, ips: [] }],
+      };
+    };
+    await restart({
+      runtimePods: [pod('runs', true, 'running'), pod('waits', true, 'exited'), pod('ended', false, 'exited')],
+    });
+    expect(JSON.parse((await get('/runningpods/')).slice(4)).items).toMatchObject([
+      {
+        metadata: { name: 'runs', namespace: 'a', uid: 'runs' },
+        spec: { containers: [{ name: 'main', image: 'web:1' }] },
+      },
+      { metadata: { name: 'waits' }, spec: { containers: [] } },
+    ]);
   });
 });
 
@@ -248,7 +305,8 @@ describe('other endpoints', () => {
     expect(brief.pods[0].cpu).toMatchObject({ usageCoreNanoSeconds: 2500000000 });
     expect(await get('/metrics/cadvisor')).toMatch(/^container_memory_rss\{container="main",.*pod="web"\} 524288$/m);
     expect(await get('/metrics/probes')).toContain('# TYPE prober_probe_total counter');
-    expect(await get('/metrics/slis')).toMatch(/^404 /);
+    await get('/healthz');
+    expect(await get('/metrics/slis')).toContain('kubernetes_healthcheck{name="ping",type="healthz"} 1\n');
     expect(await get('/metrics')).toContain('kubelet_running_pods 1\n');
   });
 

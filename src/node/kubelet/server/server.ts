@@ -4,11 +4,21 @@ import type { Duplex } from 'node:stream';
 import type { Client } from '../../../kube/client/client.ts';
 import { CaBundle } from '../../../kube/component-base/authentication/ca-bundle.ts';
 import { ClientCertificates } from '../../../kube/component-base/authentication/client-certificates.ts';
+import { HealthMetrics } from '../../../kube/component-base/health-metrics.ts';
 import { parseCipherSuites, parseTlsVersion } from '../../../kube/component-base/http/tls-names.ts';
 import { secureOptions } from '../../../kube/component-base/http/tls-options.ts';
+import {
+  type Flags,
+  type ProfilingRequest,
+  profilingPage,
+  sendPage,
+  zPage,
+} from '../../../kube/component-base/inspect/pages.ts';
+import { endServerSpan, serverAttributes } from '../../../kube/component-base/tracing/http.ts';
+import type { Tracer } from '../../../kube/component-base/tracing/tracer.ts';
 import type { Clock } from '../../../lib/async/clock.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
-import type { Family } from '../../../lib/metrics.ts';
+import { type Family, METRICS_TYPE, metricsText } from '../../../lib/metrics.ts';
 import { RpcError } from '../../container-runtime/util/rpc-error.ts';
 import type { ServerBackend, StartStreamsServer } from '../backend/types.ts';
 import { kubeletConfig } from '../config/load.ts';
@@ -18,6 +28,7 @@ import { statsEndpoints } from '../stats/endpoints.ts';
 import { ServerAuth } from './auth.ts';
 import { configz } from './configz.ts';
 import { HttpError } from './http-error.ts';
+import { runningPodList, zPageFeatures } from './inspect.ts';
 import { createLimitedServer, defaultServerLimits, type ServerLimits } from './limits.ts';
 import { type ListenerOptions, listen } from './listener.ts';
 import { openLog, readLog } from './log-reader.ts';
@@ -44,6 +55,11 @@ export interface StreamsServerOptions extends ListenerOptions {
   readonly limits?: Partial<ServerLimits>;
   /** Of the agent's other components; appended to /metrics. */
   readonly metrics?: Family;
+  /** Served as /flagz. */
+  readonly flags?: () => Flags;
+  /** Served as /metrics/slis. */
+  readonly healthMetrics?: HealthMetrics;
+  readonly tracer?: Tracer;
   /** Served as /logs/, if set. */
   readonly hostLogDir?: string;
   /** Served as JSON at /debug/NAME. */
@@ -63,7 +79,7 @@ export interface StreamsServerOptions extends ListenerOptions {
  */
 export function createStreamsServer(options: StreamsServerOptions): StartStreamsServer {
   return async (backend) => {
-    const { tls, clock, config = kubeletConfig() } = options;
+    const { tls, clock, config = kubeletConfig(), healthMetrics = new HealthMetrics(), tracer } = options;
     const log = options.log.child({ component: 'kubelet-server' });
     const streamIdleMs = milliseconds(config.streamingConnectionIdleTimeout);
     const limits = { ...defaultServerLimits, streamIdleMs, ...options.limits };
@@ -97,17 +113,30 @@ export function createStreamsServer(options: StreamsServerOptions): StartStreams
       const { pathname, searchParams } = pathOf(request);
       await auth.check(request, pathname);
       const [verb = '', ...rest] = partsOf(pathname);
+      if (tracer) traceRequest(tracer, request, pathname, response);
       requireEnabled(verb);
       const send = (type: string, body: string) => void response.writeHead(200, { 'content-type': type }).end(body);
       switch (verb) {
         case 'healthz':
+          healthMetrics.observe('ping', '/healthz', true);
           return send('text/plain; charset=utf-8', 'ok');
         case 'configz':
           return send('application/json', configz({ ...config, port: listener.port }));
         case 'pods':
           return send('application/json', podList(backend));
+        case 'runningpods':
+          if (rest.length > 0) break;
+          return send('application/json', runningPodList(backend.runtimePods()));
+        case 'statusz':
+        case 'flagz': {
+          const component = { ...zPageFeatures(config, backend.version), name: 'kubelet', paths, flags: options.flags };
+          const page = await zPage(pathname, request.headers.accept, component);
+          if (!page) break;
+          return sendPage(response, page);
+        }
         case 'metrics':
         case 'stats': {
+          if (pathname === '/metrics/slis') return send(METRICS_TYPE, metricsText(healthMetrics));
           const endpoint = stats.get([verb, ...rest].join('/'));
           if (!endpoint) break;
           return send(endpoint.type, await endpoint.read(searchParams));
@@ -122,6 +151,10 @@ export function createStreamsServer(options: StreamsServerOptions): StartStreams
           response.setTimeout(limits.streamIdleMs);
           return sendNodeLog({ host: options.hostLogDir, pods: backend.logDir }, pathOf(request), rest, response);
         case 'debug': {
+          if (rest[0] === 'pprof') {
+            if (!config.enableProfilingHandler) throw new HttpError(405, 'profiling endpoint is disabled.\n');
+            return sendProfile({ path: `/debug/${rest.join('/')}`, query: searchParams, clock }, response, limits);
+          }
           const read = options.debug?.get(rest.join('/'));
           if (!read) break;
           response.setTimeout(limits.streamIdleMs);
@@ -207,7 +240,20 @@ const contextOf = ({ clientCa, ...pair }: ServerTls, { tlsMinVersion, tlsCipherS
   });
 
 const streamed = new Set(['exec', 'attach', 'portForward']);
-const debugging = new Set([...streamed, 'run', 'containerLogs', 'logs', 'checkpoint', 'configz', 'debug', 'volumes']);
+const debugging = new Set([
+  ...streamed,
+  'run',
+  'containerLogs',
+  'logs',
+  'checkpoint',
+  'configz',
+  'debug',
+  'volumes',
+  'runningpods',
+  'statusz',
+  'flagz',
+]);
+const paths = [...debugging, 'healthz', 'metrics', 'pods', 'stats'].map((root) => `/${root}`);
 
 function pathOf(request: IncomingMessage): URL {
   const url = URL.parse(request.url ?? '/', 'https://kubelet');
@@ -274,6 +320,32 @@ async function sendLog(
   // A clean end would tell the client that it has the whole log.
   if (signal.aborted) response.destroy();
   else response.end();
+}
+
+async function sendProfile(
+  request: Omit<ProfilingRequest, 'signal'>,
+  response: ServerResponse,
+  { stalledMs }: ServerLimits,
+): Promise<void> {
+  const gone = new AbortController();
+  response.once('close', () => gone.abort());
+  // The profile has a limit of its own, and sends nothing before its end.
+  response.setTimeout(0);
+  const page = await profilingPage({ ...request, signal: gone.signal }).finally(() => response.setTimeout(stalledMs));
+  sendPage(response, page);
+}
+
+/** As in Kubernetes, every authorized caller may force sampling. */
+function traceRequest(tracer: Tracer, request: IncomingMessage, path: string, response: ServerResponse): void {
+  const { method = '', headers, socket, httpVersion: version } = request;
+  // Some paths go on with the names of pods.
+  const route = /^\/(metrics|stats)\//.test(path) ? path : path.split('/', 2).join('/');
+  const span = tracer.server(route, { headers, isTrusted: true });
+  span.set({
+    ...serverAttributes({ method, path, headers, peer: socket.remoteAddress, version }),
+    'http.route': route,
+  });
+  response.once('close', () => endServerSpan(span, response.headersSent ? response.statusCode : 0));
 }
 
 const podList = (backend: ServerBackend): string =>

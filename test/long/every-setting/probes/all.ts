@@ -4,6 +4,7 @@ import { admission, authorization } from './access.ts';
 import { agent } from './agent.ts';
 import { audit } from './audit.ts';
 import { authentication } from './authentication.ts';
+import { diagnostics } from './diagnostics.ts';
 import { features, general } from './general.ts';
 import { kubelet } from './kubelet.ts';
 import { limits } from './limits.ts';
@@ -21,6 +22,7 @@ export const probes: Readonly<Record<Component, Readonly<Record<string, Entries>
     ...encryption,
     ...features,
     ...limits,
+    ...diagnostics,
     ...etcd,
     ...backups,
   },

@@ -1,4 +1,5 @@
 import { ApiError, errors } from '../../../../kube/api/machinery/errors.ts';
+import { type Clause, clauseMatches, parseAccept } from '../../../../kube/component-base/http/accept.ts';
 import type { ServedResource } from '../../interfaces/core.ts';
 
 export type MediaType = 'application/json' | 'application/yaml' | 'application/vnd.kubernetes.protobuf';
@@ -19,13 +20,6 @@ export interface Representation {
   /** The meta.k8s.io version for `as`. */
   readonly metaVersion: 'v1' | 'v1beta1';
   readonly pretty: boolean;
-}
-
-interface Clause {
-  readonly type: string;
-  readonly subtype: string;
-  readonly q: number;
-  readonly parameters: ReadonlyMap<string, string>;
 }
 
 const interned = new Map<string, Representation>();
@@ -54,38 +48,6 @@ export function withPretty(from: Representation): Representation {
 export const untransformed = (from: Representation): Representation =>
   from.as === '' ? from : representation(from.mediaType, '', 'v1', from.pretty);
 
-/** Bounded cache of parsed Accept headers, since clients repeat the same few. */
-const parsed = new Map<string, readonly Clause[]>();
-const REMEMBERED = 256;
-const MAX_REMEMBERED_LENGTH = 1024;
-
-function parseAccept(accept: string): readonly Clause[] {
-  const known = parsed.get(accept);
-  if (known) return known;
-  const clauses: Clause[] = [];
-  for (const text of accept.split(',')) {
-    const [media = '', ...rest] = text.split(';');
-    const [type = '', subtype = ''] = media.trim().split('/');
-    const parameters = new Map<string, string>();
-    let q = 1;
-    for (const parameter of rest) {
-      const equals = parameter.indexOf('=');
-      if (equals < 0) continue;
-      const name = parameter.slice(0, equals).trim();
-      const value = parameter.slice(equals + 1).trim();
-      if (name === 'q') q = Number.parseFloat(value) || 0;
-      else parameters.set(name, value);
-    }
-    if (type) clauses.push({ type, subtype: subtype || (type === '*' ? '*' : ''), q, parameters });
-  }
-  const specificity = (c: Clause) => (c.type === '*' ? 0 : c.subtype === '*' ? 1 : 2);
-  clauses.sort((a, b) => b.q - a.q || specificity(b) - specificity(a));
-  if (accept.length > MAX_REMEMBERED_LENGTH) return clauses;
-  if (parsed.size >= REMEMBERED) parsed.clear();
-  parsed.set(accept, clauses);
-  return clauses;
-}
-
 export interface Offer {
   /** The endpoint supports Table responses. */
   readonly table: boolean;
@@ -102,9 +64,7 @@ export function negotiate(accept: string | undefined, offer: Offer): Representat
   if (accept === undefined || accept === '' || accept === 'application/json' || accept === '*/*') return plainJson;
   for (const clause of parseAccept(accept)) {
     for (const mediaType of mediaTypes) {
-      const slash = mediaType.indexOf('/');
-      if (clause.type !== '*' && clause.type !== mediaType.slice(0, slash)) continue;
-      if (clause.subtype !== '*' && clause.subtype !== mediaType.slice(slash + 1)) continue;
+      if (!clauseMatches(clause, mediaType)) continue;
       const found = accepts(clause, mediaType, offer);
       if (!found) continue;
       if (offer.stream && mediaType === 'application/yaml') throw notAcceptable(streamMediaTypes);
@@ -117,12 +77,9 @@ export function negotiate(accept: string | undefined, offer: Offer): Representat
 
 /** The entry of `offered` that the Accept header prefers; undefined if it accepts none. */
 export function chooseMediaType(accept: string | undefined, offered: readonly string[]): string | undefined {
-  for (const { type, subtype } of parseAccept(accept || '*/*')) {
-    for (const mediaType of offered) {
-      const slash = mediaType.indexOf('/');
-      if (type !== '*' && type !== mediaType.slice(0, slash)) continue;
-      if (subtype === '*' || subtype === mediaType.slice(slash + 1)) return mediaType;
-    }
+  for (const clause of parseAccept(accept || '*/*')) {
+    const found = offered.find((mediaType) => clauseMatches(clause, mediaType));
+    if (found) return found;
   }
   return undefined;
 }

@@ -1,5 +1,6 @@
 import { errors } from '../../../../kube/api/machinery/errors.ts';
 import type { UserInfo } from '../../../../kube/component-base/authentication/user.ts';
+import type { Span } from '../../../../kube/component-base/tracing/tracer.ts';
 import type { Claim } from '../../../../lib/memory/memory-budget.ts';
 import type { AuditRecord } from '../../audit/record.ts';
 import { type AuditAnnotations, DeferredAnnotations } from '../../interfaces/audit-annotations.ts';
@@ -25,6 +26,8 @@ export class Request implements RequestContext {
   known = false;
   /** A 404 is a Status: below a served group, and from 1.38 everywhere. */
   notFoundAsStatus = false;
+  /** Set while tracing is configured. */
+  span: Span | undefined;
   #warnings: Warnings | undefined;
   #collected: DeferredAnnotations | undefined;
 

@@ -153,5 +153,5 @@ const longVerbs: ReadonlySet<string> = new Set(['watch', 'proxy']);
 const longSubresources: ReadonlySet<string> = new Set(['attach', 'exec', 'proxy', 'log', 'portforward', 'tunnel']);
 
 /** Requests without a timeout: kube-apiserver's long-running requests, and node tunnels. */
-export const isLongRunning = ({ verb, isResource, subresource }: RequestInfo): boolean =>
-  longVerbs.has(verb) || (isResource && longSubresources.has(subresource));
+export const isLongRunning = ({ verb, isResource, subresource, path }: RequestInfo): boolean =>
+  longVerbs.has(verb) || (isResource ? longSubresources.has(subresource) : path.startsWith('/debug/pprof/'));
