@@ -4,7 +4,7 @@ import type { ClusterVersion } from '../../kube/client/cluster-version.ts';
 import type { ComponentManager } from '../../kube/component-base/component.ts';
 import { HealthMetrics } from '../../kube/component-base/health-metrics.ts';
 import { dnsServiceIP, hostResolverIP } from '../../kube/component-base/service-addresses.ts';
-import { startTracer } from '../../kube/component-base/tracing/tracer.ts';
+import { startTracer } from '../../kube/component-base/tracing/start.ts';
 import { run } from '../../lib/process/run.ts';
 import { parseExternalIPs } from '../../machine/config/addressing/ip-range.ts';
 import { agentSettings } from '../../machine/config/agent.ts';

@@ -12,7 +12,7 @@ import { defaultFeatures, type Features } from '../../kube/component-base/featur
 import type { ServerTls } from '../../kube/component-base/http/tls-options.ts';
 import type { Flags } from '../../kube/component-base/inspect/pages.ts';
 import type { TracingConfiguration } from '../../kube/component-base/tracing/configuration.ts';
-import { startTracer } from '../../kube/component-base/tracing/tracer.ts';
+import { startTracer } from '../../kube/component-base/tracing/start.ts';
 import { ignoreErrno, isErrno } from '../../lib/errors/errno.ts';
 import { Registry } from '../../lib/metrics.ts';
 import type { ControlPlane, ControlPlaneOptions } from './control-plane.ts';

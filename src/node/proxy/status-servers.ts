@@ -1,5 +1,6 @@
 import type { RequestListener, ServerResponse } from 'node:http';
-import { type InspectedComponent, sendPage, zPage } from '../../kube/component-base/inspect/pages.ts';
+import { type InspectedComponent, sendPage } from '../../kube/component-base/inspect/pages.ts';
+import { zPage } from '../../kube/component-base/inspect/serve.ts';
 import { processMetrics } from '../../kube/component-base/process-metrics.ts';
 import type { Clock } from '../../lib/async/clock.ts';
 import { messageOf } from '../../lib/errors/message-of.ts';

@@ -1,12 +1,6 @@
 import type { FeatureGates } from '../../../kube/api/feature-gates.ts';
-import {
-  type Flags,
-  type Page,
-  PROFILING_PATH,
-  profilingPage,
-  servedZPages,
-  zPage,
-} from '../../../kube/component-base/inspect/pages.ts';
+import { type Flags, type Page, PROFILING_PATH, servedZPages } from '../../../kube/component-base/inspect/pages.ts';
+import { profilingPage, zPage } from '../../../kube/component-base/inspect/serve.ts';
 import type { Clock } from '../../../lib/async/clock.ts';
 import type { Minor } from '../../../lib/kubernetes-version.ts';
 import type { PathHandler, PathRouter } from './request/path-router.ts';

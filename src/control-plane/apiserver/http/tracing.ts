@@ -5,7 +5,7 @@ import type { Span, Tracer } from '../../../kube/component-base/tracing/tracer.t
 import { auditIdOf } from '../audit/audit-id.ts';
 import type { Request } from './request/request.ts';
 import type { Exchange } from './transport/exchange.ts';
-import { isLongRunning, type RequestInfo } from './transport/request-info.ts';
+import { isLongRunning, ownPath, type RequestInfo } from './transport/request-info.ts';
 
 /** Any other caller could fill the collector by marking its requests as sampled. */
 const MAY_FORCE_SAMPLING = ['system:masters', 'system:monitoring'];
@@ -85,9 +85,6 @@ export function traceHandler({ span, known, info, exchange, userAgent }: Request
 }
 
 const versionOf = ({ version }: Exchange): string => (version === '2' ? '2.0' : version);
-
-/** Without the path that a proxy forwards, which may hold an application's secret. */
-export const ownPath = ({ path, rest }: RequestInfo): string => path.slice(0, path.length - rest.length);
 
 const routeOf = ({ group, version, namespace, resource, name, subresource }: RequestInfo): string =>
   [

@@ -1,4 +1,4 @@
-/** The diagnostic pages that several components serve. Their code loads with the first request. */
+/** The diagnostic pages that several components serve. */
 import type { ServerResponse } from 'node:http';
 import type { Clock } from '../../../lib/async/clock.ts';
 import type { VersionAndGates } from '../../api/feature-gates.ts';
@@ -28,18 +28,6 @@ export const servedZPages = ({ gates }: Pick<VersionAndGates, 'gates'>): ZPagePa
   ...(gates.has('ComponentStatusz') ? ['/statusz' as const] : []),
 ];
 
-/** Undefined if the component serves no z-page at this path. */
-export async function zPage(
-  path: string,
-  accept: string | undefined,
-  component: InspectedComponent,
-): Promise<Page | undefined> {
-  const served = servedZPages(component).find((one) => one === path);
-  if (!served) return undefined;
-  const { renderZPage } = await import('./zpages.ts');
-  return renderZPage(served, accept, component, { startedAt: performance.timeOrigin, now: Date.now() });
-}
-
 export const PROFILING_PATH = '/debug/pprof';
 
 export interface ProfilingRequest {
@@ -50,9 +38,6 @@ export interface ProfilingRequest {
   readonly signal: AbortSignal;
   readonly clock: Clock;
 }
-
-export const profilingPage = async (request: ProfilingRequest): Promise<Page> =>
-  (await import('./profiling.ts')).serveProfiling(request);
 
 export const textPage = (status: number, text: string, headers: Page['headers'] = {}): Page => ({
   status,

@@ -6,7 +6,7 @@ import { warningsTo } from '../../../lib/log.ts';
 import { collectorUrl, type TracingConfiguration, tracingProblem } from './configuration.ts';
 import { MAX_QUEUED_SPANS } from './exporter.ts';
 import { MAX_TEXT_LENGTH } from './sdk.ts';
-import { startTracer } from './tracer.ts';
+import { startTracer } from './start.ts';
 
 const CALLER = 'ab'.repeat(16);
 

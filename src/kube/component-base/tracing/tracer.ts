@@ -1,4 +1,4 @@
-/** What components see of OpenTelemetry. Only a process that has a TracingConfiguration loads the SDK. */
+/** What components see of OpenTelemetry. */
 import type { IncomingHttpHeaders } from 'node:http';
 import type { Clock } from '../../../lib/async/clock.ts';
 import type { Logger } from '../../../lib/log.ts';
@@ -44,6 +44,3 @@ export interface TracerOptions {
   readonly clock: Clock;
   readonly log: Logger;
 }
-
-export const startTracer = async (options: TracerOptions): Promise<Tracer> =>
-  (await import('./sdk.ts')).startSdkTracer(options);

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { ServerUnaryCall, sendUnaryData } from '@grpc/grpc-js';
 import { expect, it, onTestFinished } from 'vitest';
 import { startCollector } from '../../../../test/support/otlp-collector.ts';
-import { startTracer } from '../../../kube/component-base/tracing/tracer.ts';
+import { startTracer } from '../../../kube/component-base/tracing/start.ts';
 import { realClock } from '../../../lib/async/clock.ts';
 import { silent } from '../../../lib/log.ts';
 import { loadProto } from '../../../lib/proto.ts';

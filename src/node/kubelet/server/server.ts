@@ -7,13 +7,8 @@ import { ClientCertificates } from '../../../kube/component-base/authentication/
 import { HealthMetrics } from '../../../kube/component-base/health-metrics.ts';
 import { parseCipherSuites, parseTlsVersion } from '../../../kube/component-base/http/tls-names.ts';
 import { secureOptions } from '../../../kube/component-base/http/tls-options.ts';
-import {
-  type Flags,
-  type ProfilingRequest,
-  profilingPage,
-  sendPage,
-  zPage,
-} from '../../../kube/component-base/inspect/pages.ts';
+import { type Flags, type ProfilingRequest, sendPage } from '../../../kube/component-base/inspect/pages.ts';
+import { profilingPage, zPage } from '../../../kube/component-base/inspect/serve.ts';
 import { endServerSpan, serverAttributes } from '../../../kube/component-base/tracing/http.ts';
 import type { Tracer } from '../../../kube/component-base/tracing/tracer.ts';
 import type { Clock } from '../../../lib/async/clock.ts';

@@ -155,3 +155,6 @@ const longSubresources: ReadonlySet<string> = new Set(['attach', 'exec', 'proxy'
 /** Requests without a timeout: kube-apiserver's long-running requests, and node tunnels. */
 export const isLongRunning = ({ verb, isResource, subresource, path }: RequestInfo): boolean =>
   longVerbs.has(verb) || (isResource ? longSubresources.has(subresource) : path.startsWith('/debug/pprof/'));
+
+/** Without the path that a proxy forwards, which may hold an application's secret. */
+export const ownPath = ({ path, rest }: RequestInfo): string => path.slice(0, path.length - rest.length);
