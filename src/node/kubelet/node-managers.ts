@@ -208,7 +208,20 @@ function createGarbageCollector(core: KubeletCore, pullRecords: PullRecords): Ga
 }
 
 function createEvictionManager(
-  { options, clock, log, metrics, recorder, cri, podsDir, imageDir, workers, cgroups, writableFiles }: KubeletCore,
+  {
+    options,
+    clock,
+    log,
+    metrics,
+    recorder,
+    cri,
+    podsDir,
+    imageDir,
+    workers,
+    cgroups,
+    version,
+    writableFiles,
+  }: KubeletCore,
   allocation: AllocationManager,
   garbage: GarbageCollector,
   enforcer: AllocatableEnforcer,
@@ -216,6 +229,7 @@ function createEvictionManager(
   const usage = (pod?: Pod) => cgroups.usage(() => clock.now(), pod);
   const processes = async (pod: Pod) => (await usage(pod))?.processes ?? 0;
   return new EvictionManager({
+    version,
     config: options.config,
     async podsMemory() {
       const capacity = enforcer.podLimits().memory;

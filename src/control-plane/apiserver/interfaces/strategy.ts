@@ -50,7 +50,7 @@ export interface Strategy<T extends KubeObject = KubeObject> {
   /** Table row conditions, such as a pod's Completed. */
   readonly rowConditions?: (object: T) => readonly TableRowCondition[] | undefined;
   /** Replaces hooks that get no context, from a version on. */
-  readonly since?: readonly [Minor, Pick<Strategy<T>, 'selectableFields' | 'setDefaults' | 'tableCells'>];
+  readonly since?: { readonly [M in Minor]?: Pick<Strategy<T>, 'selectableFields' | 'setDefaults' | 'tableCells'> };
   /** Seconds after which the object expires (Events). */
   readonly ttlSeconds?: (object: T) => number | undefined;
 }

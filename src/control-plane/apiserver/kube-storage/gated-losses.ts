@@ -8,13 +8,19 @@ import { dropGatedFields } from '../registry/drop-gated.ts';
 /** Defaults that only clusters with a feature gate write. They mean the same as the field's absence. */
 const gatedDefaults: ReadonlyMap<string, unknown> = new Map<string, unknown>([
   ['CSIDriver spec.preventPodSchedulingIfMissing', false],
+  ['Pod *.httpGet.protocol', 'HTTP1'],
   ['StatefulSet spec.updateStrategy.rollingUpdate.maxUnavailable', 1],
 ]);
 
 export function isGatedDefault(object: KubeObject, path: string): boolean {
-  const expected = gatedDefaults.get(`${object.kind} ${path}`);
-  const child = (value: unknown, name: string) => (isJsonObject(value) ? value[name] : undefined);
-  return expected !== undefined && path.split('.').reduce<unknown>(child, object) === expected;
+  const expected = gatedDefaults.get(`${object.kind} ${path.replace(/^.*(?=\.httpGet\.)/, '*')}`);
+  return expected !== undefined && path.split(/\]?\.|\[/).reduce<unknown>(childOf, object) === expected;
+}
+
+/** A path has a list's item by its name or its index. */
+function childOf(value: unknown, name: string): unknown {
+  if (!Array.isArray(value)) return isJsonObject(value) ? value[name] : undefined;
+  return value.find((item) => isJsonObject(item) && item.name === name) ?? value[Number(name)];
 }
 
 /**

@@ -2,6 +2,7 @@ import { apiVersionOf, type GroupResource, groupResourceName } from '../../../ku
 import { defaultFeatures } from '../../../kube/component-base/features.ts';
 import type { ResourceData } from '../../../kube/schema/model.ts';
 import type { Model } from '../../../kube/schema/resolve.ts';
+import { supportedMinors } from '../../../lib/kubernetes-version.ts';
 import type { ResourceTable, ServedResource } from '../interfaces/core.ts';
 import type { Strategy } from '../interfaces/strategy.ts';
 
@@ -112,14 +113,17 @@ function served(
 ): ServedResource {
   const gr: GroupResource = { group: gv.group, resource: data.resource };
   const name = groupResourceName(gr);
-  const strategy = strategies[name] ?? nothing;
-  const { since } = strategy;
+  let strategy = strategies[name] ?? nothing;
+  for (const minor of supportedMinors) {
+    const hooks = minor <= model.minor && strategy.since?.[minor];
+    if (hooks) strategy = { ...strategy, ...hooks };
+  }
   let schema: ServedResource['schema'] | undefined;
   return {
     group: gv.group,
     version: gv.version,
     data,
-    strategy: since && model.minor >= since[0] ? { ...strategy, ...since[1] } : strategy,
+    strategy,
     prefix: `/registry/${prefixes[name] ?? data.resource}/`,
     // Lazy, so that startup does not resolve every type.
     get schema() {

@@ -90,6 +90,18 @@ export const changedErrors = (): readonly Change[] => [
     text: 'Forbidden',
     to: (error, { object }) => (specField(object, 'podCIDRs') ? error : setOnce(error.field, 'cleared')),
   },
+  ...['MLDSA44', 'MLDSA65', 'MLDSA87'].map(
+    (type): Change => ({
+      since: 38,
+      field: /\.podCertificate\.keyType$/,
+      ...accepted(`Unsupported value: "${type}":`),
+    }),
+  ),
+  {
+    since: 38,
+    field: /\.podCertificate\.keyType$/,
+    ...reworded('"ECDSAP521", "ED25519"', '"ECDSAP521", "ED25519", "MLDSA44", "MLDSA65", "MLDSA87"'),
+  },
   { since: 38, kind: 'Pod', field: /^spec$/, ...accepted('Pod running on node without support for resize') },
   {
     since: 38,

@@ -116,6 +116,19 @@ describe('ephemeral storage limits', () => {
     expect(exceededStorageLimit(limited, usage, new Map([['v', volume]]))?.message).toBe(expected);
   });
 
+  it.each([
+    [36, undefined],
+    [37, 'ephemeralcontainerfs.limit'],
+  ] as const)('of a sidecar in 1.%i give the signal %s', (minor, signal) => {
+    const limited = (name: string, limit: string) =>
+      container(name, { resources: { limits: { 'ephemeral-storage': limit } } });
+    const of = pod({
+      containers: [limited('main', '1Gi')],
+      initContainers: [{ ...limited('c', '1Mi'), restartPolicy: 'Always' }],
+    });
+    expect(exceededStorageLimit(of, uses(0, 2 * MIB), new Map(), minor)?.signal).toBe(signal);
+  });
+
   it('are measured without following links', async () => {
     const dir = await mkdtemp(join(tmpdir(), 'skiff-usage-'));
     try {

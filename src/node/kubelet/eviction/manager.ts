@@ -1,6 +1,7 @@
 import type { Pod } from '../../../kube/api/core/v1.gen.ts';
 import { podQosClass } from '../../../kube/api/helpers/pod-qos.ts';
 import { tolerated } from '../../../kube/api/helpers/tolerations.ts';
+import type { ClusterVersion } from '../../../kube/client/cluster-version.ts';
 import type { EventRecorder } from '../../../kube/client/recorder.ts';
 import type { Clock, Timer } from '../../../lib/async/clock.ts';
 import type { Logger } from '../../../lib/log.ts';
@@ -32,6 +33,7 @@ import type { MeasuredPod } from './usage.ts';
 
 export interface EvictionOptions {
   readonly config: KubeletConfig;
+  readonly version?: ClusterVersion;
   readonly clock: Clock;
   readonly log: Logger;
   readonly recorder: EventRecorder;
@@ -173,7 +175,7 @@ export class EvictionManager {
     let evicted = false;
     for (const pod of limited) {
       const used = usage.get(podUid(pod));
-      const why = used && exceededStorageLimit(pod, used, used.emptyDirs);
+      const why = used && exceededStorageLimit(pod, used, used.emptyDirs, this.#options.version?.minor);
       if (!why) continue;
       this.#evict(pod, why.signal, { message: why.message }, false);
       evicted = true;

@@ -1,7 +1,9 @@
 import type { Pod } from '../../../kube/api/core/v1.gen.ts';
 import { containerWithExtra, withExtraResources } from '../../../kube/api/helpers/extra-resources.ts';
+import { isSidecar } from '../../../kube/api/helpers/pod-containers.ts';
 import { podTotals, quantityOf } from '../../../kube/api/helpers/pod-resources.ts';
 import { quantityUnits } from '../../../kube/schema/scalars/quantity.ts';
+import { baselineMinor } from '../../../lib/kubernetes-version.ts';
 import { amount, type MetThreshold } from './thresholds.ts';
 
 /** `disk` includes logs, writable layers and local volumes. */
@@ -85,6 +87,7 @@ export function exceededStorageLimit(
   pod: Pod,
   usage: PodUsage,
   emptyDirs: ReadonlyMap<string, number>,
+  minor = baselineMinor,
 ): { readonly signal: (typeof storageLimitSignals)[number]; readonly message: string } | undefined {
   for (const { name, emptyDir } of pod.spec.volumes ?? []) {
     const limit = emptyDir?.sizeLimit;
@@ -99,7 +102,8 @@ export function exceededStorageLimit(
     const message = `Pod ephemeral local storage usage exceeds the total limit of containers ${whole}. `;
     return { signal: 'ephemeralpodfs.limit', message };
   }
-  for (const { name, resources } of pod.spec.containers.map((one) => containerWithExtra(pod, one))) {
+  const sidecars = minor >= 37 ? (pod.spec.initContainers ?? []).filter(isSidecar) : [];
+  for (const { name, resources } of [...pod.spec.containers, ...sidecars].map((one) => containerWithExtra(pod, one))) {
     const limit = resources?.limits?.['ephemeral-storage'];
     const used = usage.containers.find((c) => c.name === name)?.disk ?? 0;
     if (limit === undefined || quantityUnits(limit) === 0 || used <= quantityUnits(limit)) continue;

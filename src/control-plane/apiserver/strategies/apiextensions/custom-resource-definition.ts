@@ -120,7 +120,7 @@ export const customResourceDefinition = define<CustomResourceDefinition>({
     const before = new Set(old && found.length > 0 ? schemaWarnings(old, minor) : []);
     return found.filter((warning) => !before.has(warning));
   },
-  since: [37, { tableCells }],
+  since: { 37: { tableCells } },
   subresources: {
     status: {
       // Status updates may change metadata, so that the finalizer can be removed once all objects are deleted.

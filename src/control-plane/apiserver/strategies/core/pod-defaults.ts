@@ -1,4 +1,4 @@
-import type { Container, ContainerStatus, Pod, PodSpec } from '../../../../kube/api/core/v1.gen.ts';
+import type { Container, ContainerStatus, Pod, PodSpec, Probe } from '../../../../kube/api/core/v1.gen.ts';
 import { dropInitContainerAnnotations, setPodSpecDefaults } from '../../../../kube/api/defaults/pod-spec-defaults.ts';
 import { roundQuantities } from '../../../../kube/api/defaults/resource-list.ts';
 import { hasPodResources } from '../../../../kube/api/helpers/pod-qos.ts';
@@ -29,6 +29,27 @@ export function setDefaultsBelowPodLevel(pod: Mutable<Pod>): void {
   if ((spec.terminationGracePeriodSeconds ?? 0) < 0) spec.terminationGracePeriodSeconds = 1;
   setPodStatusDefaults(pod);
   spec.enableServiceLinks ??= true;
+}
+
+/** From 1.38, a pod's HTTP probes and hooks also name their protocol. Those of a template do not. */
+export function setDefaultsWithProtocols(pod: Mutable<Pod>): void {
+  setDefaultsBelowPodLevel(pod);
+  for (const { httpGet } of handlersOf(pod.spec)) if (httpGet) httpGet.protocol ??= 'HTTP1';
+}
+
+/** While servers are upgraded in turn, an older one stores pods without that default. Their updates must not add it. */
+export function keepAbsentProtocols(spec: Mutable<PodSpec>, old: PodSpec): void {
+  const before = handlersOf(old);
+  for (const [i, { httpGet }] of handlersOf(spec).entries())
+    if (httpGet?.protocol === 'HTTP1' && before[i]?.httpGet && !before[i].httpGet.protocol) delete httpGet.protocol;
+}
+
+function handlersOf(spec: Mutable<PodSpec>): Mutable<Pick<Probe, 'httpGet'>>[];
+function handlersOf(spec: PodSpec): Pick<Probe, 'httpGet'>[];
+function handlersOf({ containers = [], initContainers = [] }: PodSpec): Pick<Probe, 'httpGet'>[] {
+  return [...containers, ...initContainers].flatMap(({ livenessProbe, readinessProbe, startupProbe, lifecycle }) =>
+    [livenessProbe, readinessProbe, startupProbe, lifecycle?.postStart, lifecycle?.preStop].flatMap((one) => one ?? []),
+  );
 }
 
 function roundStatusResources({

@@ -26,7 +26,9 @@ import { mergeMatchLabelKeys } from './match-label-keys.ts';
 import { podCells } from './pod-cells.ts';
 import {
   completePodLevelResources,
+  keepAbsentProtocols,
   setDefaultsBelowPodLevel,
+  setDefaultsWithProtocols,
   setPodDefaults,
   setPodStatusDefaults,
 } from './pod-defaults.ts';
@@ -118,7 +120,7 @@ const ephemeralcontainers: SubresourceStrategy<Pod> = {
     withoutTolerated(validateEphemeralContainersUpdate(pod, old), old.spec, context),
 };
 
-/** Only container resources, resize policies and pod-level resources can change. */
+/** Only container resources, resize policies, pod-level resources and, from 1.38, volumes can change. */
 const resize: SubresourceStrategy<Pod> = {
   prepareForUpdate: (pod, old, { gates, minor }) => {
     const asked = pod.spec;
@@ -137,10 +139,12 @@ const resize: SubresourceStrategy<Pod> = {
           return { ...rest, resources: now[i]?.resources ?? {}, ...(resizePolicy && { resizePolicy }) };
         });
       };
-      const { resources: _, initContainers: __, ...rest } = old.spec;
+      const { volumes } = minor >= 38 ? asked : old.spec;
+      const { resources: _, initContainers: __, volumes: ___, ...rest } = old.spec;
       const initContainers = take('initContainers');
       pod.spec = {
         ...rest,
+        ...(volumes && { volumes }),
         ...(initContainers && { initContainers }),
         containers: take('containers') ?? [],
         ...(resources && { resources }),
@@ -168,7 +172,7 @@ const resize: SubresourceStrategy<Pod> = {
 
 export const pod = define<Pod>({
   setDefaults: setPodDefaults,
-  since: [37, { setDefaults: setDefaultsBelowPodLevel }],
+  since: { 37: { setDefaults: setDefaultsBelowPodLevel }, 38: { setDefaults: setDefaultsWithProtocols } },
   prepareForCreate: (pod, context) => {
     const { warn, now } = context;
     pod.metadata.generation = 1;
@@ -198,6 +202,7 @@ export const pod = define<Pod>({
   prepareForUpdate: (pod, old, context) => {
     pod.status = old.status as Mutable<Pod>['status'];
     if (context.minor >= 37) keepPodResources(pod, old);
+    if (context.minor >= 38) keepAbsentProtocols(pod.spec, old.spec);
     dropDisabledFields(pod.spec, old.spec, context);
     countGeneration(pod, old);
   },

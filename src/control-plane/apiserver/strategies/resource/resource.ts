@@ -189,10 +189,9 @@ export const resourceSlice = define<ResourceSlice>({
       ? []
       : [`spec.driver: driver names should be lowercase; ${quote(driver)} contains uppercase characters`],
   selectableFields: sliceFields,
-  since: [
-    37,
-    { selectableFields: (slice) => ({ ...sliceFields(slice), 'spec.pool.name': slice.spec?.pool?.name ?? '' }) },
-  ],
+  since: {
+    37: { selectableFields: (slice) => ({ ...sliceFields(slice), 'spec.pool.name': slice.spec?.pool?.name ?? '' }) },
+  },
   tableCells: (slice, now) => [
     slice.metadata.name,
     slice.spec.nodeName ?? '',

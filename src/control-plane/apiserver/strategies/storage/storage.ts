@@ -119,15 +119,14 @@ export const csiDriver = define<CSIDriver>({
     return silent || deepEqual(spec.tokenRequests, old?.spec.tokenRequests) ? [] : [TOKENS_IN_ATTRIBUTES];
   },
   setDefaults: setDriverDefaults,
-  since: [
-    37,
-    {
+  since: {
+    37: {
       setDefaults: (driver) => {
         setDriverDefaults(driver);
         driver.spec.preventPodSchedulingIfMissing ??= false;
       },
     },
-  ],
+  },
   tableCells: (driver, now) => {
     const { spec } = driver;
     return [

@@ -1,5 +1,5 @@
 /** https://kubernetes.io/docs/tasks/configure-pod-container/resize-container-resources/ */
-import type { Container, Pod, PodSpec, ResourceRequirements } from '../../../../kube/api/core/v1.gen.ts';
+import type { Container, Pod, PodSpec, ResourceRequirements, Volume } from '../../../../kube/api/core/v1.gen.ts';
 import { qosClass } from '../../../../kube/api/helpers/pod-qos.ts';
 import {
   countSet,
@@ -23,6 +23,7 @@ import {
 } from '../../../../kube/api/validation/rules.ts';
 import type { FieldError } from '../../../../kube/schema/errors/field-error.ts';
 import { deepEqual } from '../../../../kube/schema/json/equal.ts';
+import { compareQuantities } from '../../../../kube/schema/scalars/quantity.ts';
 import type { Minor } from '../../../../lib/kubernetes-version.ts';
 import { anyPod } from './pod.ts';
 import { restartsOnResize } from './pod-containers.ts';
@@ -110,17 +111,61 @@ const containerLevel = (minor: Minor) =>
     ),
   );
 
+const fixedVolume = (volume: Volume) => ({
+  ...volume,
+  emptyDir: volume.emptyDir && { ...volume.emptyDir, sizeLimit: undefined },
+});
+
+function resizesOtherMedium({ object: { name, emptyDir }, old }: Update<Volume>): boolean {
+  if (name !== old.name || !emptyDir || !old.emptyDir || emptyDir.medium === 'Memory') return false;
+  const [now, before] = [emptyDir.sizeLimit, old.emptyDir.sizeLimit];
+  return now === undefined || before === undefined ? now !== before : compareQuantities(now, before) !== 0;
+}
+
+const eachVolume = (part: Rules<Update<Volume>>): Rule<Update<PodSpec>> =>
+  at(
+    'volumes',
+    derived(({ object, old }) => paired(object.volumes, old.volumes), each(part)),
+  );
+
+/** Before 1.38, the strategy has restored the volumes. */
+const volumeLevel = define<Update<PodSpec>>(() =>
+  when(
+    ({ object, old }) => (object.volumes?.length ?? 0) !== (old.volumes?.length ?? 0),
+    at('volumes', forbidden('volumes may not be added or removed on resize')),
+    firstError(
+      eachVolume(
+        at(
+          'emptyDir.sizeLimit',
+          forbiddenIf(resizesOtherMedium, 'sizeLimit is only mutable for memory-backed emptyDir volumes'),
+        ),
+      ),
+      eachVolume(
+        when(
+          ({ object, old }) => object.name !== old.name,
+          at('name', forbidden('volumes may not be renamed or reordered on resize')),
+          forbiddenIf(
+            ({ object, old }) => !deepEqual(fixedVolume(object), fixedVolume(old)),
+            'only sizeLimit of memory-backed emptyDir volumes is mutable on resize',
+          ),
+        ),
+      ),
+    ),
+  ),
+);
+
 /** A kubelet that can resize reports the resources of running containers. */
 function lacksSupport({ status }: Pod): boolean {
   const running = status.containerStatuses?.find(({ state }) => state?.running);
   return running !== undefined && !running.resources;
 }
 
-/** The spec fields that `podLevel` and `containerLevel` do not compare. */
+/** The spec fields that the rules above do not compare. */
 const otherFields = (spec: PodSpec, other: PodSpec) => ({
   ...spec,
   containers: undefined,
   initContainers: undefined,
+  volumes: undefined,
   resources: hasAmounts(spec) || hasAmounts(other) ? undefined : spec.resources,
 });
 
@@ -146,6 +191,7 @@ const resizeValidator = (minor: Minor) =>
           ],
         },
       ],
+      { spec: derived((object, _, { old }) => ({ object, old: old.spec }), volumeLevel) },
       {
         spec: forbiddenIf(
           (spec, _, { old }) => !deepEqual(otherFields(spec, old.spec), otherFields(old.spec, spec)),
