@@ -1,12 +1,16 @@
 /** The pod fields of Kubernetes 1.37 and 1.38, and pods that run with a warning, on a real node. */
+import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import type { PodCertificateRequest } from '../../src/kube/api/certificates/v1.gen.ts';
+import { jsonParse } from '../../src/lib/json-parse.ts';
 import { eventually } from '../support/eventually.ts';
 import { whyNoContainers, whyNoKubectl } from '../support/hosts/requirements.ts';
 import { SkiffCluster } from '../support/hosts/skiff-cluster.ts';
 import { createPod, podManifest } from '../support/hosts/workloads/image-pods.ts';
+import { issued, SIGNER } from '../support/pod-signer.ts';
 
 describe.skipIf(whyNoContainers() ?? whyNoKubectl())('a node of Kubernetes 1.38', () => {
   let cluster: SkiffCluster;
@@ -102,6 +106,18 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())('a node of Kubernetes 1.38'
     await hasMiB(4, 128);
     await eventually(async () => expect(await progress()).toBe(''));
     expect(await cluster.field('pod/resized', '..restartCount')).toBe('0');
+  });
+
+  it('projects an ML-DSA key once a signer has answered', async () => {
+    const podCertificate = { signerName: SIGNER, keyType: 'MLDSA65', credentialBundlePath: 'identity' };
+    await createPod(cluster, 'signed', ...mounting({ tls: { projected: { sources: [{ podCertificate }] } } }));
+    const request: PodCertificateRequest = await eventually(async () =>
+      jsonParse(await cluster.field('podcertificaterequests', '.items[0]')),
+    );
+    await cluster.kubectl('replace --subresource=status -f -', JSON.stringify(issued(request, Date.now())));
+    await isReady('signed');
+    const identity = await cluster.exec('signed', 'cat /tls/identity');
+    expect(new X509Certificate(identity).checkPrivateKey(createPrivateKey(identity))).toBe(true);
   });
 
   it("sets the node's default sysctls, unless the pod has its own", async () => {
