@@ -13,6 +13,7 @@ import { CachedObjects } from './cache/object-reader.ts';
 import { Reader } from './cache/reader.ts';
 import { validateListOptions } from './cache/resource-version.ts';
 import { splitSelection } from './cache/selection.ts';
+import { parseShards } from './cache/shards.ts';
 import { withoutHeartbeats } from './conversion/heartbeats.ts';
 import { projectionOf } from './conversion/projections.ts';
 import { identity, toServedVersion, type Versions, versionsOf } from './conversion/versions.ts';
@@ -176,7 +177,9 @@ export class Core implements ApiCore {
       const items = await virtual.list(context, target, options);
       return { resource: target.resource, items: items.map((item) => unstoredResponse(item)), resourceVersion: '' };
     }
-    return this.#list(target, { ...options, claim: context.claim });
+    const list = this.#list(target, { ...options, claim: context.claim });
+    const { shardSelector } = options;
+    return shardSelector ? { ...(await list), shardInfo: { selector: parseShards(shardSelector).selector } } : list;
   }
 
   #list(target: Target, options: ListParameters): Promise<StoredList> {

@@ -10,6 +10,7 @@ export function selectComputed<
   const selection = compileSelection(resource, namespace, '', parameters);
   const matches = (object: T) =>
     selection.matches({
+      object,
       key: resource.prefix + keyOf(object),
       labels: object.metadata.labels ?? {},
       fields: () => ({}),

@@ -6,6 +6,7 @@ import { quote } from '../../../kube/schema/messages/quote.ts';
 import type { ListParameters, ServedResource, Stored } from '../interfaces/core.ts';
 import type { Entry } from './entry.ts';
 import type { ExactValue } from './selector-index.ts';
+import { parseShards, type Sharded } from './shards.ts';
 
 const NAME = 'metadata.name';
 const NAMESPACE = 'metadata.namespace';
@@ -24,7 +25,7 @@ export interface Selection {
   matches(entry: Selectable): boolean;
 }
 
-export type Selectable = Pick<Entry, 'key' | 'labels' | 'fields'>;
+export type Selectable = Pick<Entry, 'key' | 'labels' | 'fields'> & { readonly object: Sharded };
 
 const everything: Selection = {
   all: true,
@@ -39,6 +40,18 @@ const everything: Selection = {
  * Compiles a request's selectors. `name` comes from the path, or is "". Throws BadRequest with Kubernetes' messages.
  */
 export function compileSelection(
+  resource: ServedResource,
+  namespace: string,
+  name: string,
+  parameters: ListParameters,
+): Selection {
+  const selection = byLabelsAndFields(resource, namespace, name, parameters);
+  if (!parameters.shardSelector) return selection;
+  const shards = parseShards(parameters.shardSelector);
+  return { ...selection, all: false, matches: (entry) => selection.matches(entry) && shards.matches(entry.object) };
+}
+
+function byLabelsAndFields(
   resource: ServedResource,
   namespace: string,
   name: string,
@@ -193,6 +206,6 @@ export function splitSelection(resource: ServedResource, parameters: ListParamet
   };
   if (selection.all) return { byName, select: undefined };
   const select = ({ key, object }: Stored): boolean =>
-    selection.matches({ key, labels: object.metadata.labels ?? {}, fields: (fieldsOf) => fieldsOf(object) });
+    selection.matches({ key, object, labels: object.metadata.labels ?? {}, fields: (fieldsOf) => fieldsOf(object) });
   return { byName, select };
 }

@@ -1,5 +1,7 @@
+import { isOnByDefault } from '../../../kube/api/feature-gates.ts';
 import { errors } from '../../../kube/api/machinery/errors.ts';
 import { parseInt64 } from '../../../kube/schema/errors/go-number.ts';
+import type { Minor } from '../../../lib/kubernetes-version.ts';
 import type {
   DeleteParameters,
   ListParameters,
@@ -22,28 +24,29 @@ export function getOptions(query: URLSearchParams = none): { readonly resourceVe
   return { resourceVersion: query.get('resourceVersion') || undefined };
 }
 
-export function listOptions(query: URLSearchParams = none): ListParameters {
+export function listOptions(query: URLSearchParams = none, minor?: Minor): ListParameters {
   if (query.size === 0) return {};
   // Lists ignore the timeout, but an invalid one is still rejected.
   integerParameter(query, 'timeoutSeconds');
   // Passed on so that validation can reject it for a list.
   const sendInitialEvents = booleanParameter(query, 'sendInitialEvents');
-  return { ...selection(query), ...(sendInitialEvents !== undefined && { sendInitialEvents }) };
+  return { ...selection(query, minor), ...(sendInitialEvents !== undefined && { sendInitialEvents }) };
 }
 
-export function watchOptions(query: URLSearchParams = none): WatchParameters {
+export function watchOptions(query: URLSearchParams = none, minor?: Minor): WatchParameters {
   return {
     timeoutSeconds: integerParameter(query, 'timeoutSeconds'),
-    ...selection(query),
+    ...selection(query, minor),
     allowWatchBookmarks: booleanParameter(query, 'allowWatchBookmarks'),
     sendInitialEvents: booleanParameter(query, 'sendInitialEvents'),
   };
 }
 
-function selection(query: URLSearchParams): ListParameters {
+function selection(query: URLSearchParams, minor: Minor | undefined): ListParameters {
   return {
     labelSelector: query.get('labelSelector') || undefined,
     fieldSelector: query.get('fieldSelector') || undefined,
+    shardSelector: (minor && isOnByDefault('ShardedListAndWatch', minor) && query.get('shardSelector')) || undefined,
     resourceVersion: query.get('resourceVersion') || undefined,
     resourceVersionMatch: query.get('resourceVersionMatch') || undefined,
     limit: integerParameter(query, 'limit') || undefined,

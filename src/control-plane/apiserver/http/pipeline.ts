@@ -279,9 +279,8 @@ function countTermination({ core, metrics }: PipelineOptions, request: Omit<Labe
 /** Records on the request whether its group and resource are served, and returns the resource. */
 function classify({ discovery, core }: PipelineOptions, request: Request): ServedResource | undefined {
   const { info } = request;
-  request.notFoundAsStatus =
-    core.resources.model.minor >= 38 ||
-    (info.isResource ? discovery.hasGroup(info.group) : belowGroup(discovery, info.path));
+  request.noSuchPageAsStatus = core.resources.model.minor >= 38;
+  request.notFoundAsStatus = info.isResource ? discovery.hasGroup(info.group) : belowGroup(discovery, info.path);
   if (!info.isResource) return undefined;
   const served = core.resources.find(info.group, info.version, info.resource);
   request.known = served !== undefined && hasSubresource(served, info.subresource);

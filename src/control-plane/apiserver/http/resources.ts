@@ -232,7 +232,8 @@ async function list(services: ResourceServices, request: Request, at: Target): P
   const [rep, options] = await afterAuthorization(
     services,
     request,
-    () => [representation(request, at.resource), listOptions(request.query)] as const,
+    () =>
+      [representation(request, at.resource), listOptions(request.query, services.core.resources.model.minor)] as const,
   );
   const found = await services.core.list(request, at, options);
   const members = memberPodsFor(services.memberPods, request);
@@ -243,7 +244,7 @@ async function watch(services: ResourceServices, request: Request, at: Target): 
   const { query, info } = request;
   const [rep, options] = await afterAuthorization(services, request, () => {
     const rep = representation(request, at.resource, true);
-    const options = watchOptions(query);
+    const options = watchOptions(query, services.core.resources.model.minor);
     if (at.name !== '' && options.fieldSelector && nameInSelector(options.fieldSelector) !== at.name) {
       throw errors.badRequest("fieldSelector metadata.name doesn't match requested name");
     }
@@ -318,7 +319,7 @@ const writes: Readonly<Record<'create' | 'update' | 'patch' | 'delete' | 'delete
 
   async deletecollection(services, request, at) {
     const rep = representation(request, at.resource);
-    const selection = listOptions(request.query);
+    const selection = listOptions(request.query, services.core.resources.model.minor);
     // Selector errors take precedence over errors in the DeleteOptions.
     checkSelection(at.resource, selection);
     const options = await deleteOptions(services, request, at);

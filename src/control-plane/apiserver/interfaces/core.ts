@@ -150,6 +150,7 @@ export interface StoredList {
   readonly resourceVersion: string;
   readonly continue?: string;
   readonly remainingItemCount?: number;
+  readonly shardInfo?: { readonly selector: string };
 }
 
 /** A request body: raw JSON, or an object from the in-process client or another encoding. */
@@ -167,6 +168,7 @@ export interface ListParameters {
   readonly claim?: Claim | undefined;
   readonly labelSelector?: string;
   readonly fieldSelector?: string;
+  readonly shardSelector?: string;
   readonly resourceVersion?: string;
   readonly resourceVersionMatch?: string;
   readonly limit?: number;

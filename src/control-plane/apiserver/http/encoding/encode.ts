@@ -96,13 +96,14 @@ function itemParts(items: readonly Stored[], separator: Buffer, part: (json: Buf
 
 /** ListMeta as JSON. */
 export function listMeta(list: StoredList, whole = false): string {
-  const { resource, resourceVersion, continue: next, remainingItemCount } = list;
+  const { resource, resourceVersion, continue: next, remainingItemCount, shardInfo } = list;
   // Computed lists have no resourceVersion.
   if (resourceVersion === '') return '{}';
   const remaining = next && remainingItemCount !== undefined ? { remainingItemCount } : undefined;
   // Kubernetes has no Go type for custom resource lists, so fields are sorted and none is omitted.
-  if (whole && isCustom(resource)) return JSON.stringify({ continue: next ?? '', ...remaining, resourceVersion });
-  return JSON.stringify({ resourceVersion, ...(next && { continue: next }), ...remaining });
+  if (whole && isCustom(resource))
+    return JSON.stringify({ continue: next ?? '', ...remaining, resourceVersion, shardInfo });
+  return JSON.stringify({ resourceVersion, ...(next && { continue: next }), ...remaining, shardInfo });
 }
 
 /** Converts JSON to YAML or indents it, if requested. As in Go, only compact JSON ends in a newline. */

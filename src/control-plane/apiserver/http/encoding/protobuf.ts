@@ -119,7 +119,7 @@ function* listParts(
 
 /** The bytes before and after a list's items, which take `itemBytes`. */
 function listEnds(
-  { resource, resourceVersion, remainingItemCount, continue: next }: StoredList,
+  { resource, resourceVersion, remainingItemCount, continue: next, shardInfo }: StoredList,
   itemBytes: number,
   gvk: Kind = { apiVersion: apiVersionOf(resource), kind: `${resource.data.kind}List` },
 ): readonly [head: Buffer, tail: Buffer] {
@@ -127,6 +127,7 @@ function listEnds(
     resourceVersion,
     continue: next ?? '',
     ...(next && remainingItemCount !== undefined && { remainingItemCount }),
+    ...(shardInfo && { shardInfo }),
   });
   const metaField = field(LIST_META, meta.length);
   // Reuse the start of an empty envelope, up to the length field.

@@ -1,4 +1,4 @@
-import { errors } from '../../../../kube/api/machinery/errors.ts';
+import { ApiError, errors } from '../../../../kube/api/machinery/errors.ts';
 import type { UserInfo } from '../../../../kube/component-base/authentication/user.ts';
 import type { Span } from '../../../../kube/component-base/tracing/tracer.ts';
 import type { Claim } from '../../../../lib/memory/memory-budget.ts';
@@ -24,10 +24,12 @@ export class Request implements RequestContext {
   readonly observer: AuditRecord | undefined;
   /** The resource and subresource are served. */
   known = false;
-  /** A 404 is a Status: below a served group, and from 1.38 everywhere. */
+  /** A 404 is a Status below a served group. */
   notFoundAsStatus = false;
   /** Set while tracing is configured. */
   span: Span | undefined;
+  /** From 1.38 it is one elsewhere too, with the text of earlier versions as its message. */
+  noSuchPageAsStatus = false;
   #warnings: Warnings | undefined;
   #collected: DeferredAnnotations | undefined;
 
@@ -79,6 +81,16 @@ export class Request implements RequestContext {
 
   notFound(): void {
     if (this.notFoundAsStatus) throw errors.notFoundPath();
+    if (this.noSuchPageAsStatus)
+      throw new ApiError({
+        kind: 'Status',
+        apiVersion: 'v1',
+        metadata: {},
+        status: 'Failure',
+        message: '404 page not found',
+        reason: 'NotFound',
+        code: 404,
+      });
     respondNoSuchPath(this.exchange);
   }
 

@@ -94,7 +94,7 @@ const status: SubresourceStrategy<Pod> = {
     if (minor >= 37) keepClaimStatuses(pod, old);
     dropDisabledStatus(pod.status);
   },
-  validateUpdate: (pod, old, context) => withLateNominations(validatePodStatusUpdate(pod, old), context),
+  validateUpdate: (pod, old, context) => withLateNominations(validatePodStatusUpdate(pod, old, context), context),
   warnings: ({ status }) => {
     const found: string[] = [];
     for (const field of ['podIPs', 'hostIPs'] as const) {

@@ -43,6 +43,7 @@ import {
 } from '../../../../kube/api/validation/rules.ts';
 import { fieldErrors } from '../../../../kube/schema/errors/field-error.ts';
 import { contains, hasName, lookupBy, memoized } from '../../../../lib/collections/lookup.ts';
+import { baselineMinor } from '../../../../lib/kubernetes-version.ts';
 import { familyOf, looseAddress } from '../../../../lib/net/ip.ts';
 import { extraNodeAllocatableResources } from '../devices/node-resources.ts';
 import { annotationUpdate } from './pod-annotations.ts';
@@ -205,10 +206,31 @@ const deviceHealth = define<ResourceStatus, Container | undefined>(() => ({
   }),
 }));
 
+/** From 1.37, a status may also name the claim that the scheduler made for the container's extended resources. */
+function withExtendedClaims(
+  container: Container | undefined,
+  { object, minor = baselineMinor }: PodUpdate,
+): Container | undefined {
+  const extended = object.status.extendedResourceClaimStatus;
+  if (!container || !extended || minor < 37) return container;
+  const claims = (mappingsByContainer(extended).get(container.name) ?? [])
+    .filter(({ resourceName }) => (container.resources?.requests?.[resourceName] ?? '0') !== '0')
+    .map(({ requestName }) => ({ name: extended.resourceClaimName, request: requestName }));
+  return {
+    ...container,
+    resources: { ...container.resources, claims: [...(container.resources?.claims ?? []), ...claims] },
+  };
+}
+
+const mappingsByContainer = memoized(({ requestMappings }: PodExtendedResourceClaimStatus) =>
+  Map.groupBy(requestMappings ?? [], ({ containerName }) => containerName),
+);
+
 const devices = (kind: Kind): Rule<readonly ContainerStatus[], PodUpdate> =>
   each({
     allocatedResourcesStatus: withContext(
-      (_: unknown, { name }: ContainerStatus, { object }: PodUpdate) => named(object.spec[kind], name),
+      (_: unknown, { name }: ContainerStatus, update: PodUpdate) =>
+        withExtendedClaims(named(update.object.spec[kind], name), update),
       each(deviceHealth),
     ),
   });
