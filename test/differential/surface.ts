@@ -38,7 +38,12 @@ export const knownLines: readonly string[] = [
   ownBinding('skiff:apiserver-kubelet-client', 'kube-apiserver-kubelet-client', 'system:kubelet-api-admin'),
 ];
 
-export const isKnownLine = (line: string): boolean => ownDefinitions.test(line) || knownLines.includes(line);
+/** In 1.37, the types below a Job's `scheduling`, whose gate is off, have the names of 1.38. */
+const jobScheduling =
+  /^io\.k8s\.api\.(scheduling\.v1(alpha3)?\.(Workload\w+|TopologyConstraint): only in|batch\.v1\.JobSchedulingConfiguration \w+: (\$ref|items) is .*v1alpha3)/;
+
+export const isKnownLine = (line: string): boolean =>
+  ownDefinitions.test(line) || jobScheduling.test(line) || knownLines.includes(line);
 
 /** What a kube-apiserver that is built from OpenShift's tree adds to the default roles. */
 const openShiftRoles = /^system:(openshift:|controller:service-ca-cert-publisher$)/;

@@ -1,20 +1,22 @@
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { afterEach, assert, beforeEach, expect, test } from 'vitest';
 import { Encryption } from '../../src/control-plane/apiserver/encryption/encryption.ts';
 import { startStorageVersionMigrator } from '../../src/control-plane/controllers/storageversionmigrator/storage-version-migrator.ts';
 import { LmdbStore } from '../../src/control-plane/store/lmdb/lmdb-store.ts';
-import { type Secret, secrets } from '../../src/kube/api/core/v1.gen.ts';
+import { podtemplates, type Secret, secrets } from '../../src/kube/api/core/v1.gen.ts';
 import { allGates } from '../../src/kube/api/feature-gates.ts';
 import { migrationIs } from '../../src/kube/api/helpers/storage-version-migrations.ts';
 import { storageversionmigrations } from '../../src/kube/api/storagemigration/v1beta1.gen.ts';
 import type { Client, ResourceClient } from '../../src/kube/client/client.ts';
 import { InformerFactory } from '../../src/kube/client/informer.ts';
 import { createEventRecorder } from '../../src/kube/client/recorder.ts';
+import { loopbackUser } from '../../src/kube/component-base/authentication/user.ts';
 import { featuresOf } from '../../src/kube/component-base/features.ts';
 import { realClock, settle } from '../../src/lib/async/clock.ts';
 import { silent } from '../../src/lib/log.ts';
+import { eventually } from '../support/eventually.ts';
 import { testControlPlane } from '../support/memory-control-plane.ts';
 
 let directory = '';
@@ -28,22 +30,27 @@ const keys = (n: number) => ({ keys: [{ name: `k${n}`, secret: Buffer.alloc(32, 
 /** Starts a control plane over the same data directory, with these encryption providers for Secrets. */
 async function running<T>(
   providers: readonly object[],
-  use: (client: ResourceClient<Secret>, whole: Client) => Promise<T>,
+  use: (
+    client: ResourceClient<Secret>,
+    whole: Client,
+    plane: Awaited<ReturnType<typeof testControlPlane>>,
+  ) => Promise<T>,
+  features = featuresOf(allGates),
 ): Promise<T> {
   const path = join(directory, 'encryption.yaml');
   const kind = { apiVersion: 'apiserver.config.k8s.io/v1', kind: 'EncryptionConfiguration' };
-  writeFileSync(path, JSON.stringify({ ...kind, resources: [{ resources: ['secrets'], providers }] }));
+  writeFileSync(path, JSON.stringify({ ...kind, resources: [{ resources: ['secrets', 'podtemplates'], providers }] }));
   const encryption = await Encryption.load({ path, reload: false, clock: realClock, log: silent });
   const store = await LmdbStore.open({ path: join(directory, 'store'), clock: realClock, log: silent });
   try {
     const plane = await testControlPlane({
       store,
       encryption,
-      features: featuresOf(allGates),
+      features,
       authorizationMode: 'AlwaysAllow',
     });
     try {
-      return await use(plane.client('test').resource(secrets), plane.client('test'));
+      return await use(plane.client('test').resource(secrets), plane.client('test'), plane);
     } finally {
       await plane.close();
     }
@@ -118,4 +125,29 @@ test('the old key can be removed after a storage version migration', async () =>
     informers.stop();
   });
   expect((await running([{ aesgcm: keys(2) }], (client) => client.get('default', 's'))).data).toEqual(data);
+});
+
+test('from 1.37, an unsafe delete removes an object whose key is lost, and the others can be listed again', async () => {
+  const features = featuresOf(new Set(), 37);
+  const create = (name: string) => (_: unknown, whole: Client) =>
+    whole
+      .resource(podtemplates)
+      .create('default', { metadata: { name }, template: { spec: { containers: [{ name: 'c', image: 'i' }] } } });
+  await running([{ aesgcm: keys(1) }], create('lost'), features);
+  await running([{ aesgcm: keys(2) }, { aesgcm: keys(1) }], create('kept'), features);
+  const names = await running(
+    [{ aesgcm: keys(2) }],
+    async (_, whole, { core }) => {
+      const client = whole.resource(podtemplates);
+      await expect(client.list('default')).rejects.toThrow('unable to transform key');
+      const resource = core.resources.find('', 'v1', 'podtemplates');
+      assert(resource);
+      const target = { resource, namespace: 'default', name: 'lost', subresource: '' };
+      const context = { user: loopbackUser, userAgent: 'test', warn: () => {} };
+      await core.delete(context, target, { ignoreStoreReadErrorWithClusterBreakingPotential: true });
+      return (await eventually(() => client.list('default'))).items.map(({ metadata }) => metadata.name);
+    },
+    features,
+  );
+  expect(names).toEqual(['kept']);
 });

@@ -41,7 +41,8 @@ describe.each([36, 37, 38])('1.%i', async (minor) => {
     async (path) => {
       const answer = await ask(session, 'GET', path);
       expect(answer.status).toBe(404);
-      if (minor >= 38) expect(json(answer)).toMatchObject({ kind: 'Status', reason: 'NotFound' });
+      if (minor >= 38)
+        expect(json(answer)).toMatchObject({ kind: 'Status', reason: 'NotFound', message: '404 page not found' });
       else expect(answer.body.toString()).toBe('404 page not found\n');
     },
   );

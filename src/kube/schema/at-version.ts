@@ -24,7 +24,7 @@ function typesAt(minor: Minor, gv: GroupVersionData, resources: readonly Resourc
     gv.resources.flatMap(({ kind }) => (resources.some((one) => one.kind === kind) ? [] : [kind, `${kind}List`])),
   );
   return mapRecord(gv.types, (type, name) =>
-    absent.has(name) || !existsIn(minor, type) ? undefined : typeAt(minor, type),
+    absent.has(name) || !existsIn(minor, type) ? undefined : typeAt(minor, withAttributesAt(minor, type)),
   );
 }
 

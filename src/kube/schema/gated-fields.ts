@@ -4,7 +4,7 @@ import { isJsonObject, type JsonObject } from './json/json.ts';
 import type { Field, ObjectSchema, Schema } from './model.ts';
 
 /** Decides whether to remove a field that is set. `path` builds its path. */
-export type Remove = (gate: string, path: () => string) => boolean;
+export type Remove = (gate: string, path: () => string, value: unknown) => boolean;
 
 const elementOf = (schema: Schema): Schema =>
   schema.node === 'list' ? elementOf(schema.items) : schema.node === 'map' ? elementOf(schema.values) : schema;
@@ -41,7 +41,7 @@ export function withoutGated(schema: Schema, value: unknown, remove: Remove, pat
     const item = value[name];
     if (item === undefined || item === null) continue;
     const below = () => (path() ? `${path()}.${name}` : name);
-    const kept = gate && remove(gate, below) ? undefined : withoutGated(inner, item, remove, below);
+    const kept = gate && remove(gate, below, item) ? undefined : withoutGated(inner, item, remove, below);
     if (kept === item) continue;
     copy ??= { ...value };
     if (kept === undefined) delete copy[name];

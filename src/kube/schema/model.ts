@@ -91,6 +91,7 @@ export interface TypeData extends Lifetime {
   readonly fields: Readonly<Record<string, FieldData>>;
   /** Server-side apply treats a value of this type as one leaf. */
   readonly atomic?: true;
+  readonly before?: Before<TypeData>;
   /** Discriminated unions, as OpenAPI names them. */
   readonly unions?: readonly { readonly discriminator?: string; readonly fields: Readonly<Record<string, string>> }[];
   readonly doc?: string;

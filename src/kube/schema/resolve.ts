@@ -150,7 +150,7 @@ const wrappedStrings: ListSchema = { node: 'list', items: { node: 'scalar', type
 
 /** Kinds that are neither served as resources nor recognized by their metadata. */
 const otherKinds =
-  /(?<!^SELinux|SecurityContext)Options$|(Review|List)$|^(Status|APIGroup|APIVersions|Scale|SerializedReference)$/;
+  /(?<!^SELinux|^Authorization|^Cgroup|SecurityContext)Options$|(Review|List)$|^(Status|APIGroup|APIVersions|Scale|SerializedReference)$/;
 
 function isKind(gv: GroupVersionData, name: string, type: TypeData): boolean {
   for (const r of gv.resources) {

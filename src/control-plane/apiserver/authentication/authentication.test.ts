@@ -6,6 +6,7 @@ import { defaultIssuer } from '../../../kube/component-base/authentication/defau
 import type { UserInfo } from '../../../kube/component-base/authentication/user.ts';
 import { splitServiceAccountUsername } from '../../../kube/component-base/authentication/users.ts';
 import { FakeClock } from '../../../lib/async/clock.ts';
+import { hasMlDsa } from '../../../lib/x509/ml-dsa.ts';
 import { generateKey, privateKeyPem } from '../../../lib/x509/x509.ts';
 import type { Authorizer } from '../interfaces/authorizer.ts';
 import { audienceAgnostic, TokenError, TokenUnion } from '../interfaces/token-authenticator.ts';
@@ -83,6 +84,21 @@ describe('service account tokens', () => {
     rotated.setSigningKey(next);
     expect(both.map((token) => rotated.isUntrusted(token))).toEqual([true, false]);
     expect(() => rotated.authenticateToken(before, [defaultIssuer])).toThrow('failed to verify signature');
+  });
+
+  test.for([
+    ['ES384', () => generateKeyPairSync('ec', { namedCurve: 'P-384' })],
+    ['ES512', () => generateKeyPairSync('ec', { namedCurve: 'P-521' })],
+    ['ML-DSA-44', () => generateKeyPairSync('ml-dsa-44')],
+    ['ML-DSA-87', () => generateKeyPairSync('ml-dsa-87')],
+  ] as const)('a token signed with %s is valid here and for a JOSE library', async ([alg, generate], { skip }) => {
+    skip(alg.startsWith('ML') && !hasMlDsa());
+    const issuer = new ServiceAccountTokens({ signingKey: privateKeyPem(generate().privateKey), readers, clock });
+    const { token } = issuer.issue(spec);
+    expect(issuer.isUntrusted(token)).toBe(false);
+    const keys = createLocalJWKSet(JSON.parse(JSON.stringify(issuer.keySet())));
+    const { protectedHeader } = await jwtVerify(token, keys, { currentDate: new Date(clock.now()) });
+    expect(protectedHeader.alg).toBe(alg);
   });
 
   test('a token authenticates as its service account', () => {

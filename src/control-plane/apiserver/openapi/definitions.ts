@@ -6,6 +6,7 @@ import { atOnce, type Steps } from '../../../lib/async/steps.ts';
 import type { ServedResource } from '../interfaces/core.ts';
 import { customDefinition, customName, selectable } from './custom.ts';
 import { type GroupVersionKind, gvk, type Json, sortedByName } from './json.ts';
+import { isRequired } from './required.ts';
 
 const META = 'io.k8s.apimachinery.pkg.apis.meta.v1';
 
@@ -149,7 +150,7 @@ export class Definitions {
   }
 
   object(schema: ObjectSchema, kinds: readonly GroupVersionKind[]): Json {
-    const required = [...schema.fields.values()].filter((field) => field.required).map(({ name }) => name);
+    const required = [...schema.fields.values()].filter((field) => isRequired(schema, field)).map(({ name }) => name);
     const properties = [...schema.fields.values()].map((field) => [field.name, this.#property(schema, field)] as const);
     const description = this.#docs.type(schema.name);
     return {

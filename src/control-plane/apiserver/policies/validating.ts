@@ -63,20 +63,24 @@ export function validatingAdmissionPolicy(options: PolicyOptions): AdmissionPlug
       const attributes = await Attributes.of(request, options);
       const authorizer = new RequestAuthorizer(options.authorizer, request.context.user);
       let first: Denial | undefined;
+      const audited: object[] = [];
       for (const hook of hooks) {
-        for await (const denial of denials(hook, attributes, authorizer, options)) first ??= denial;
+        for await (const denial of denials(hook, attributes, authorizer, options, audited)) first ??= denial;
       }
+      const shown = audited.slice(0, options.model.minor >= 37 ? MAX_AUDITED : 1);
+      if (shown.length > 0) request.context.audit?.add(VALIDATION_FAILURE, JSON.stringify(shown));
       if (first) throw refused(attributes, first);
     },
   };
 }
 
-/** Yields one policy's denials, and emits warnings for bindings with the Warn action. */
+/** Yields one policy's denials, emits warnings for bindings with the Warn action, and adds those with Audit to `audited`. */
 async function* denials(
   hook: PolicyHook,
   attributes: Attributes,
   authorizer: RequestAuthorizer,
   options: PolicyOptions,
+  audited: object[],
 ): AsyncGenerator<Denial> {
   const { metadata, spec } = hook.policy;
   const policy = metadata.name;
@@ -89,7 +93,7 @@ async function* denials(
     }
     const { matched, params } = invocation;
     const result = await evaluatePolicy(hook, attributes, matched, params, { authorizer, convert: options.convert });
-    for (const decision of result.denied) yield* act(decision, policy, invocation.binding, attributes);
+    for (const decision of result.denied) yield* act(decision, policy, invocation.binding, attributes, audited);
     for (const message of result.annotationErrors) yield { policy, binding, message, reason: '' };
     for (const [key, value] of result.annotations) {
       const values = annotations.get(key);
@@ -102,7 +106,13 @@ async function* denials(
   for (const [key, values] of annotations) audit?.add(`${policy}/${key}`, [...values].join(', '));
 }
 
-function* act(decision: Decision, policy: string, binding: Binding, { request }: Attributes): Generator<Denial> {
+function* act(
+  decision: Decision,
+  policy: string,
+  binding: Binding,
+  { request }: Attributes,
+  audited: object[],
+): Generator<Denial> {
   const { name } = binding.metadata;
   for (const action of binding.spec.validationActions ?? []) {
     if (action === 'Deny') yield { ...decision, policy, binding: name };
@@ -110,16 +120,18 @@ function* act(decision: Decision, policy: string, binding: Binding, { request }:
       const what = `Validation failed for ValidatingAdmissionPolicy '${policy}' with binding '${name}'`;
       request.context.warn(`${what}: ${decision.message}`);
     }
-    if (action === 'Audit') request.context.audit?.add(VALIDATION_FAILURE, failureText(decision, policy, binding));
+    if (action === 'Audit' && audited.length < MAX_AUDITED) audited.push(failureOf(decision, policy, binding));
   }
 }
 
+/** Before 1.37, the annotation has only the first failure. */
+const MAX_AUDITED = 50;
 const VALIDATION_FAILURE = 'validation.policy.admission.k8s.io/validation_failure';
 
 /** https://kubernetes.io/docs/reference/labels-annotations-taints/audit-annotations/#validation-policy-admission-k8s-io-validation-failure */
-function failureText({ message, index }: Decision, policy: string, { metadata, spec }: Binding): string {
+function failureOf({ message, index }: Decision, policy: string, { metadata, spec }: Binding): object {
   const { validationActions } = spec;
-  return JSON.stringify([{ message, policy, binding: metadata.name, expressionIndex: index, validationActions }]);
+  return { message, policy, binding: metadata.name, expressionIndex: index, validationActions };
 }
 
 function refused({ request, name }: Attributes, denial: Denial): ApiError {

@@ -28,7 +28,9 @@ export function dropGatedFields(
   if (minor === undefined || minor === WITHOUT_WALK) return;
   let used: ReadonlySet<string> | undefined;
   const warned = new Set<string>();
-  const kept = withoutGated(schema, object, (gate, path) => {
+  const kept = withoutGated(schema, object, (gate, path, value) => {
+    // Validation refuses it, because a pod that asks for no network must not get one.
+    if (gate === 'NetworkIsolatedPods' && value !== 'Default') return false;
     if (gates?.has(gate) || isOnByDefault(gate, minor)) return false;
     used ??= gatesUsed(schema, old);
     if (used.has(gate)) return false;

@@ -884,6 +884,8 @@ export const coreV1: GroupVersionData = {
       },
     },
     EventSeries: {
+      atomic: true,
+      before: [[38, { atomic: undefined }]],
       fields: {
         count: { tag: 1, type: 'int32' },
         lastObservedTime: { tag: 2, type: 'MicroTime', always: true },
@@ -1845,7 +1847,7 @@ export const coreV1: GroupVersionData = {
         extendedResourceClaimStatus: { tag: 18, type: 'PodExtendedResourceClaimStatus', pointer: true, gate: 'DRAExtendedResource' },
         allocatedResources: { tag: 19, map: 'Quantity', since: 35, gate: 'InPlacePodLevelResourcesVerticalScaling' },
         resources: { tag: 20, type: 'ResourceRequirements', pointer: true, since: 35, gate: 'InPlacePodLevelResourcesVerticalScaling' },
-        nodeAllocatableResourceClaimStatuses: { tag: 21, list: 'NodeAllocatableResourceClaimStatus', listType: 'atomic', since: 36, removed: 38 },
+        nodeAllocatableResourceClaimStatuses: { tag: 21, list: 'NodeAllocatableResourceClaimStatus', listType: 'map', keys: ['resourceClaimName'], patch: 'merge', mergeKey: 'resourceClaimName', since: 36, removed: 38, before: [[37, { listType: 'atomic', keys: undefined, patch: undefined, mergeKey: undefined }]] },
         extraNodeAllocatableResources: { tag: 24, list: 'ExtraNodeAllocatableResource', listType: 'map', keys: ['containerName'], since: 38, gate: 'DRANodeAllocatableResources' },
         volumeStatuses: { tag: 23, list: 'PodVolumeStatus', listType: 'map', keys: ['name'], patch: 'merge', mergeKey: 'name', since: 38, gate: 'CSIVolumeHealth' },
         volumeHealth: { tag: 22, list: 'PodVolumeHealth', listType: 'map', keys: ['name'], since: 37, removed: 38, gate: 'CSIVolumeHealth' },
@@ -2139,7 +2141,7 @@ export const coreV1: GroupVersionData = {
       },
     },
     SeccompProfile: {
-      unions: [{ discriminator: 'type', fields: { localhostProfile: 'LocalhostProfile' } }],
+      unions: [{ discriminator: 'type', fields: { localhostProfile: 'LocalhostProfile', oci: 'OCI' } }],
       fields: {
         type: { tag: 1, type: 'string', required: true, always: true, enum: ['Localhost', 'RuntimeDefault', 'Unconfined'] },
         localhostProfile: { tag: 2, type: 'string', pointer: true },
@@ -2222,6 +2224,7 @@ export const coreV1: GroupVersionData = {
       },
     },
     SecurityProfileOCIBase: {
+      unions: [{ discriminator: 'type', fields: { localhostProfile: 'LocalhostProfile' } }],
       fields: {
         type: { tag: 1, type: 'string', required: true, always: true, enum: ['Localhost', 'RuntimeDefault'] },
         localhostProfile: { tag: 2, type: 'string', pointer: true },
@@ -2430,7 +2433,7 @@ export const coreV1: GroupVersionData = {
     },
     VolumeHealthStatus: {
       fields: {
-        healthConditions: { tag: 1, list: 'VolumeHealthCondition', listType: 'map', keys: ['status', 'reason'] },
+        healthConditions: { tag: 1, list: 'VolumeHealthCondition', listType: 'map', keys: ['status', 'reason'], before: [[38, { patch: 'merge', mergeKey: 'status' }]] },
         lastTransitionTime: { tag: 2, type: 'Time', always: true },
       },
     },

@@ -53,6 +53,8 @@ export const eventsV1: GroupVersionData = {
       },
     },
     EventSeries: {
+      atomic: true,
+      before: [[38, { atomic: undefined }]],
       fields: {
         count: { tag: 1, type: 'int32', required: true, always: true },
         lastObservedTime: { tag: 2, type: 'MicroTime', required: true, always: true },

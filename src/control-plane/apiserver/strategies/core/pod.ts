@@ -13,7 +13,7 @@ import {
   withLateNominations,
   withUnsupportedResize,
 } from '../../validation/earlier-versions.ts';
-import { excessiveInitLimits } from '../../validation/pods/later-versions.ts';
+import { laterPodErrors } from '../../validation/pods/later-versions.ts';
 import { validatePod } from '../../validation/pods/pod.ts';
 import { validatePodResize } from '../../validation/pods/pod-resize.ts';
 import { validatePodStatusUpdate } from '../../validation/pods/pod-status.ts';
@@ -162,7 +162,7 @@ const resize: SubresourceStrategy<Pod> = {
     withUnsupportedResize(
       [
         ...withoutTolerated(validatePodResize(pod, old, context.minor), old.spec, context),
-        ...excessiveInitLimits(SPEC, pod.spec, old.spec, context),
+        ...laterPodErrors(SPEC, pod.spec, old.spec, context),
       ],
       pod,
       old,
@@ -197,7 +197,7 @@ export const pod = define<Pod>({
   validateCreate: (pod, context) =>
     withErrors(withoutTolerated(validatePod(pod), undefined, context), [
       ...unsupportedRestartActions(pod, context),
-      ...excessiveInitLimits(SPEC, pod.spec, undefined, context),
+      ...laterPodErrors(SPEC, pod.spec, undefined, context),
     ]),
   prepareForUpdate: (pod, old, context) => {
     pod.status = old.status as Mutable<Pod>['status'];

@@ -4,7 +4,7 @@ import type { KubeObject } from '../../../../kube/api/machinery/resource.ts';
 import { type FieldError, Path } from '../../../../kube/schema/errors/field-error.ts';
 import type { Strategy } from '../../interfaces/strategy.ts';
 import { withErrors } from '../../validation/earlier-versions.ts';
-import { excessiveInitLimits, missingImageReferences } from '../../validation/pods/later-versions.ts';
+import { laterTemplateErrors } from '../../validation/pods/later-versions.ts';
 import { withoutTolerated } from '../../validation/pods/tolerated.ts';
 import { define } from './define.ts';
 
@@ -28,10 +28,7 @@ export function defineTemplated<T extends KubeObject>(
 ): Strategy {
   const adjusted = (found: Errors | Promise<Errors>, object: T, old: PodSpec | undefined, version: VersionAndGates) => {
     const adjust = (errors: Errors) =>
-      withErrors(withoutTolerated(errors, old, version), [
-        ...missingImageReferences(path, specOf(object), old, version),
-        ...excessiveInitLimits(path, specOf(object), old, version),
-      ]);
+      withErrors(withoutTolerated(errors, old, version), laterTemplateErrors(path, specOf(object), old, version));
     return found instanceof Promise ? found.then(adjust) : adjust(found);
   };
   return define<T>({

@@ -24,7 +24,7 @@ const withoutReference = (spec: PodSpec | undefined): number[] =>
   );
 
 /** A template's image volumes need a reference, unless the stored template lacks one too. */
-export function missingImageReferences(
+function missingImageReferences(
   path: Path,
   spec: PodSpec | undefined,
   old: PodSpec | undefined,
@@ -55,7 +55,7 @@ const limitsAbovePod = (spec: PodSpec | undefined) =>
   );
 
 /** From 1.38, pod-level limits also bound those of init containers, unless the stored spec exceeds them. */
-export function excessiveInitLimits(
+function excessiveInitLimits(
   path: Path,
   spec: PodSpec | undefined,
   old: PodSpec | undefined,
@@ -72,3 +72,20 @@ export function excessiveInitLimits(
       ),
     );
 }
+
+function gatedNetwork(path: Path, spec: PodSpec | undefined): Errors {
+  if (spec?.podNetwork === undefined) return [];
+  return [fieldErrors.forbidden(path.child('podNetwork'), 'the NetworkIsolatedPods feature gate is disabled')];
+}
+
+/** The errors that later versions add to the spec of a pod, which is at `path`. */
+export const laterPodErrors: typeof excessiveInitLimits = (path, spec, old, version) => [
+  ...excessiveInitLimits(path, spec, old, version),
+  ...gatedNetwork(path, spec),
+];
+
+/** The same for a pod template. */
+export const laterTemplateErrors: typeof laterPodErrors = (...args) => [
+  ...missingImageReferences(...args),
+  ...laterPodErrors(...args),
+];
