@@ -9,7 +9,7 @@ const endpointOf = (cluster: Cluster) => `unix://${cluster.path('otlp.sock')}`;
 export const diagnostics: ProbesOf<typeof diagnosticSettings> = {
   profiling: {
     value: 'false',
-    isEffective: async (cluster) => !(await cluster.text('/debug/pprof/')).includes('CPU profile'),
+    isEffective: async (cluster) => (await cluster.send('/debug/pprof/')).code === 404,
   },
   'tracing-config-file': {
     value: 'tracing.json',
