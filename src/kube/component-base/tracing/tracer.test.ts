@@ -1,3 +1,5 @@
+import { randomUUID } from 'node:crypto';
+import { tmpdir } from 'node:os';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { freePort } from '../../../../test/support/free-port.ts';
 import { sampledBy, startCollector } from '../../../../test/support/otlp-collector.ts';
@@ -66,6 +68,14 @@ test('a call belongs to the work that is under way, and not to work that has end
   const [during, sync, after] = collector.spans;
   expect(sync).toMatchObject({ name: 'sync', hasFailed: true, attributes: { long: 'x'.repeat(MAX_TEXT_LENGTH) } });
   expect([during?.parentId, after?.name, after?.parentId]).toEqual([sync?.id, 'after', '']);
+});
+
+test('the collector can have a Unix socket', async () => {
+  using collector = await startCollector(`unix://${tmpdir()}/${randomUUID()}`);
+  const { tracer } = await start({ endpoint: collector.endpoint, samplingRatePerMillion: 1_000_000 });
+  tracer.client('call').end();
+  await tracer.stop();
+  expect(collector.spans).toMatchObject([{ name: 'call', resource: { 'service.name': 'test' } }]);
 });
 
 test('the collector is reached without the proxy of the environment', async () => {
