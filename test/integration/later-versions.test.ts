@@ -14,7 +14,9 @@ const container = (resources: object, name = 'c') => ({ name, image: 'i', resour
 const pod = (spec: object) => ({ metadata: { name: 'p' }, spec: { containers: [container({})], ...spec } });
 
 describe.each([36, 37, 38] as const)('1.%i', async (minor) => {
-  const server = await startApiServer({ settings: { features: featuresOf(new Set(), minor) } });
+  const server = await startApiServer({
+    settings: { features: featuresOf(new Set(minor >= 38 ? ['CertificateSigningRequestMLDSA'] : []), minor) },
+  });
   afterAll(() => server[Symbol.asyncDispose]());
   const { ask, done } = server;
   let count = 0;
@@ -64,6 +66,14 @@ describe.each([36, 37, 38] as const)('1.%i', async (minor) => {
   test('OpenAPI requires the spec of a Deployment from 1.37', async () => {
     const { schemas } = (await done('GET', '/openapi/v3/apis/apps/v1')).components;
     expect(schemas['io.k8s.api.apps.v1.Deployment'].required).toEqual(minor >= 37 ? ['spec'] : undefined);
+  });
+
+  test("a pod's ML-DSA key needs its gate", async () => {
+    const podCertificate = { signerName: 'example.com/a', keyType: 'MLDSA65', credentialBundlePath: 'a' };
+    const volumes = [{ name: 'v', projected: { sources: [{ podCertificate }] } }];
+    expect(await refusal(`${await namespace()}/pods`, pod({ volumes }))).toEqual(
+      since(37, 'Unsupported value: "MLDSA65"'),
+    );
   });
 
   test('seLinuxChangePolicy may be MountOption from 1.37', async () => {
@@ -229,19 +239,22 @@ describe.each([36, 37, 38] as const)('1.%i', async (minor) => {
     expect(statuses).toEqual(minor >= 37 ? [422, 422, 409, 404] : [200, 200, 200, 404]);
   });
 
-  test.runIf(hasMlDsa())('a CertificateSigningRequest may have an ML-DSA key, only to sign, from 1.38', async () => {
-    const keys = generateKeyPairSync('ml-dsa-44');
-    const request = Buffer.from(
-      createCertificateRequest({ ...keys, subject: { commonName: 'a', organizations: [] } }),
-    ).toString('base64');
-    const withUsage = (usage: string) =>
-      refusal('/apis/certificates.k8s.io/v1/certificatesigningrequests', {
-        metadata: { name: 'r' },
-        spec: { request, signerName: 'example.com/a', usages: [usage] },
-      });
-    expect(await withUsage('digital signature')).toEqual(until(38, 'algorithm unimplemented'));
-    expect(await withUsage('key encipherment')).toContain(
-      minor >= 38 ? 'When using ML-DSA keys' : 'algorithm unimplemented',
-    );
-  });
+  test.runIf(hasMlDsa())(
+    'a CertificateSigningRequest may have an ML-DSA key, only to sign, with its gate of 1.38',
+    async () => {
+      const keys = generateKeyPairSync('ml-dsa-44');
+      const request = Buffer.from(
+        createCertificateRequest({ ...keys, subject: { commonName: 'a', organizations: [] } }),
+      ).toString('base64');
+      const withUsage = (usage: string) =>
+        refusal('/apis/certificates.k8s.io/v1/certificatesigningrequests', {
+          metadata: { name: 'r' },
+          spec: { request, signerName: 'example.com/a', usages: [usage] },
+        });
+      expect(await withUsage('digital signature')).toEqual(until(38, 'algorithm unimplemented'));
+      expect(await withUsage('key encipherment')).toContain(
+        minor >= 38 ? 'When using ML-DSA keys' : 'algorithm unimplemented',
+      );
+    },
+  );
 });

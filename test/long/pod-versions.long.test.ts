@@ -40,7 +40,11 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())('a node of Kubernetes 1.38'
     mkdirSync(config.staticPodPath);
     writeFileSync(join(dir, 'kubelet.json'), JSON.stringify(config));
     cluster = await SkiffCluster.create('versions');
-    await cluster.up('--kubernetes-version=1.38', `--kubelet-config=${join(dir, 'kubelet.json')}`);
+    await cluster.up(
+      '--kubernetes-version=1.38',
+      '--server-flag=feature-gates=PodCertificateMLDSA=true',
+      `--kubelet-config=${join(dir, 'kubelet.json')}`,
+    );
   }, 600_000);
   afterAll(async () => {
     await cluster.skiff('down', '--timeout=5s');

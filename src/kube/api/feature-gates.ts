@@ -17,6 +17,7 @@ const switchable = [
 
 /** Gates that can be turned on in the versions before they are on by default, but not turned off after that. */
 const graduated = [
+  'CertificateSigningRequestMLDSA',
   'ContainerRestartRules',
   'DRAConsumableCapacity',
   'DRADeviceBindingConditions',
@@ -34,10 +35,12 @@ const graduated = [
   'MutablePodResourcesForSuspendedJobs',
   'MutableSchedulingDirectivesForSuspendedJobs',
   'NodeDeclaredFeatures',
+  'PodCertificateMLDSA',
   'PodTopologyLabelsAdmission',
   'RelaxedServiceNameValidation',
   'ResourceHealthStatus',
   'RestartAllContainersOnContainerExits',
+  'ServiceAccountTokenMLDSA',
 ] as const;
 
 const supported = [...switchable, ...graduated];

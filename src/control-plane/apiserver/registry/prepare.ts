@@ -48,7 +48,7 @@ export function prepareCreate(
   object.metadata = canonicalMetadata(object.metadata);
   const ofMetadata = createdMetadataProblems(write.target.resource, object.metadata, context.minor);
   const conclude = (as36: readonly FieldError[]): Promise<void> | void => {
-    const found = errorsOfVersion(as36, storage, { object, old: undefined }, context.minor);
+    const found = errorsOfVersion(as36, storage, { object, old: undefined }, context);
     if (ofMetadata.length + found.length > 0)
       throw invalidObject(write, object.metadata.name, orderedOnCreate(write.target.resource, ofMetadata, found));
     return warn(strategy.warnings?.(object, undefined, context.minor), context);
@@ -87,7 +87,7 @@ export function prepareUpdate(
   const { validateUpdate, warnings } = sub ?? strategy;
   const ofMetadata = updatedMetadataProblems(resource, subresource, object.metadata, old.metadata, context.minor);
   const conclude = (as36: readonly FieldError[]): Promise<void> | void => {
-    const found = errorsOfVersion(as36, storage, { object, old }, context.minor);
+    const found = errorsOfVersion(as36, storage, { object, old }, context);
     if (ofMetadata.length + found.length > 0)
       throw invalidObject(write, object.metadata.name, orderedOnUpdate(storage, subresource, ofMetadata, found));
     return warn(warnings?.(object, old, context.minor), context);

@@ -1,4 +1,5 @@
 /** The errors of 1.36 that 1.37 or 1.38 report in another way, or not at all. */
+import type { Availability } from '../../../kube/api/feature-gates.ts';
 import type { KubeObject } from '../../../kube/api/machinery/resource.ts';
 import { IMMUTABLE } from '../../../kube/api/validation/constraints.ts';
 import type { Write } from '../../../kube/api/validation/rules.ts';
@@ -6,7 +7,7 @@ import { type FieldError, fieldErrors, Path } from '../../../kube/schema/errors/
 import { isJsonObject } from '../../../kube/schema/json/json.ts';
 import type { Minor } from '../../../lib/kubernetes-version.ts';
 
-interface Change {
+interface Change extends Availability {
   readonly since: Minor;
   /** Default: every kind. */
   readonly kind?: string;
@@ -93,12 +94,14 @@ export const changedErrors = (): readonly Change[] => [
   ...['MLDSA44', 'MLDSA65', 'MLDSA87'].map(
     (type): Change => ({
       since: 38,
+      gate: 'PodCertificateMLDSA',
       field: /\.podCertificate\.keyType$/,
       ...accepted(`Unsupported value: "${type}":`),
     }),
   ),
   {
     since: 38,
+    gate: 'PodCertificateMLDSA',
     field: /\.podCertificate\.keyType$/,
     ...reworded('"ECDSAP521", "ED25519"', '"ECDSAP521", "ED25519", "MLDSA44", "MLDSA65", "MLDSA87"'),
   },

@@ -36,7 +36,6 @@ import type { FieldError } from '../../../../kube/schema/errors/field-error.ts';
 import { deepEqual } from '../../../../kube/schema/json/equal.ts';
 import { quote } from '../../../../kube/schema/messages/quote.ts';
 import { messageOf } from '../../../../lib/errors/message-of.ts';
-import type { Minor } from '../../../../lib/kubernetes-version.ts';
 import { mlDsaAlgorithm } from '../../../../lib/x509/ml-dsa.ts';
 import { parseCertificateRequest } from '../../../../lib/x509/x509.ts';
 
@@ -69,12 +68,13 @@ const usages = [
 ];
 
 /** The request's key, or why it is invalid. Parsing also verifies its signature. */
-function keyOf(base64: string, minor: Minor): KeyObject | string {
+function keyOf(base64: string, { minor, gates }: VersionAndGates): KeyObject | string {
   try {
     const { publicKey } = parseCertificateRequest(Buffer.from(base64, 'base64').toString('latin1'));
-    return minor < 38 && mlDsaAlgorithm(publicKey)
+    if (!mlDsaAlgorithm(publicKey) || gates.has('CertificateSigningRequestMLDSA')) return publicKey;
+    return minor < 38
       ? 'x509: cannot verify signature: algorithm unimplemented'
-      : publicKey;
+      : 'ML-DSA keys cannot be used for requests';
   } catch (error) {
     return messageOf(error);
   }
@@ -148,8 +148,8 @@ const newRequest = define<Request, KeyObject | string, undefined>(() => ({
   },
 }));
 
-export const validateCertificateRequest = (request: Request, { minor }: VersionAndGates): FieldError[] =>
-  validate(newRequest, request, keyOf(request.spec?.request ?? '', minor));
+export const validateCertificateRequest = (request: Request, version: VersionAndGates): FieldError[] =>
+  validate(newRequest, request, keyOf(request.spec?.request ?? '', version));
 
 const block = /-----BEGIN ([^-]+)-----([^-]*(?:-(?!----)[^-]*)*)-----END \1-----/g;
 
