@@ -22,6 +22,9 @@ import { sharedNode } from './steps.ts';
 /** As long as the peer is given, so that a wake-up that only a resync makes up for is a difference. */
 const QUIET_MS = 1200;
 
+/** Kubernetes has this as part of the claims' protection controller. */
+const USAGE_CONTROLLER = 'persistentvolumeclaim-usage-controller';
+
 /** The store holds `objects` before the controllers start, with their UIDs, generations and status. */
 export function startSkiff(minor: Minor, now: number, objects: readonly KubeObject[] = []): Promise<Cluster> {
   return ComponentManager.run(async (manager) => {
@@ -50,7 +53,7 @@ export function startSkiff(minor: Minor, now: number, objects: readonly KubeObje
       ],
       components: () => ({
         eventClock: clock,
-        controllers: { only: controllers.filter(({ name }) => controllerNames.includes(name)) },
+        controllers: { only: controllers.filter(({ name }) => [...controllerNames, USAGE_CONTROLLER].includes(name)) },
       }),
     });
     await synced;

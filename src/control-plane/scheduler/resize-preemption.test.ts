@@ -42,6 +42,9 @@ test('a deferred resize preempts only what it needs on its node, and is then mar
   await cluster.advance(30_000);
   expect(await cluster.victims()).toEqual(['low']);
   expect(await cluster.failures()).toContain(
+    'FailedScheduling: 0/1 nodes are available: 1 Insufficient cpu. preemption: found potential victims for pod resize on node a, preempting 1 victims',
+  );
+  expect(await cluster.failures()).toContain(
     'FailedScheduling: 0/1 nodes are available: 1 Insufficient cpu. preemption: not eligible due to a terminating pod on the assigned node.',
   );
   await cluster.reap();

@@ -191,12 +191,21 @@ function otherSizes(context: Context): Expectation[] {
   };
   const templateOf = (key: string) =>
     JSON.stringify(at(skiff, key, 'spec.template'))?.replace(/,"pod-template-hash":"[^"]*"/, '');
+  // The field exists from 1.35.
+  const terminating = (owner: string, some: readonly string[]) => {
+    const pods = some.flatMap((set) => podsOf(skiff, set));
+    const field = 'status.terminatingReplicas';
+    const leaving = pods.filter((pod) => isTerminating(skiff, pod) && !hasEnded(skiff, pod));
+    return when(at(context.peer, owner, field) !== undefined, has(owner, field, leaving.length));
+  };
   const all = statusOf(sets);
   const available = conditionOf(skiff, DEPLOYMENT, 'Available');
   return when(
     sets.every((set) => statusOf([set]).replicas === sizeOf(skiff, set)),
     ...otherPods(context),
+    ...terminating(DEPLOYMENT, sets),
     ...sets.flatMap((set) => [
+      ...terminating(set, [set]),
       ...counts(set, { ...statusOf([set]), fullyLabeledReplicas: sizeOf(skiff, set) }),
       has(
         'events',

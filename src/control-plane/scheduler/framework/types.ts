@@ -202,6 +202,8 @@ export interface PostFilterPlugin extends Plugin {
 export interface Nomination {
   readonly nominated: NodeInfo;
   readonly victims: readonly PodInfo[];
+  /** Appended to the pod's condition. */
+  readonly note?: string;
   /** Starts evicting the victims in the background. */
   make(): void;
   readonly review?: Review<Nomination | NoNomination>;

@@ -60,7 +60,7 @@ export class DefaultPreemption implements PostFilterPlugin {
   }
 
   *#preempt(pod: PodInfo, unplaced: UnschedulablePod): Steps<Nomination | NoNomination> {
-    const { random, metrics } = this.#handle;
+    const { random, metrics, minor } = this.#handle;
     metrics?.preemption();
     const notEligible = 'preemption: not eligible due to';
     if (pod.pod.spec.preemptionPolicy === 'Never') return { message: `${notEligible} preemptionPolicy=Never.` };
@@ -81,7 +81,13 @@ export class DefaultPreemption implements PostFilterPlugin {
     const found = yield* findCandidates({ pod, nodes: resolvable, candidates, refusal, budgets, trials, random });
     const choose = (among: readonly Candidate[]): Nomination | NoNomination => {
       const best = bestCandidate(among);
-      if (best) return { nominated: best.node, victims: best.victims, make: () => void this.#evictVictims(pod, best) };
+      if (best) {
+        const { node, victims } = best;
+        const what = isResize ? 'potential victims for pod resize' : 'a potential placement for pod';
+        const note = `preemption: found ${what} on node ${node.name}, preempting ${victims.length} victims`;
+        const make = () => void this.#evictVictims(pod, best);
+        return { nominated: node, victims, make, ...(minor >= 37 && { note }) };
+      }
       const reasons = new Map(found.reasons)
         .set(NO_VICTIMS, (found.reasons.get(NO_VICTIMS) ?? 0) + found.candidates.length)
         .set(

@@ -258,7 +258,7 @@ function combine(why: string, results: readonly (Nomination | NoNomination)[]): 
     choose: (agreed) => combine(why, results.with(at, open.choose(agreed))),
   };
   const room = results.find((result) => 'nominated' in result);
-  if (room) return { message: why, room, review };
+  if (room) return { message: room.note ? `${why} ${room.note}` : why, room, review };
   const refusals = results.filter((result) => 'message' in result);
   return {
     message: `${why} ${refusals.flatMap(({ message }) => message || []).join(', ')}`.trimEnd(),

@@ -51,10 +51,10 @@ const mapping = define<NodeAllocatableMapping, Device>(() => [
     deviceMultiplier: positiveQuantity('must be positive'),
   },
   when(({ capacityKey }) => capacityKey !== undefined, {
-    capacityMultiplier: required([], 'capacityMultiplier is required when capacityKey is set'),
+    capacityMultiplier: required([], 'must be set when capacityKey is set'),
   }),
   when(({ capacityMultiplier }) => capacityMultiplier, {
-    capacityKey: required([], 'capacityKey is required when capacityMultiplier is set'),
+    capacityKey: required([], 'must be set when capacityMultiplier is set'),
   }),
   invalidIf(
     ({ capacityKey, deviceMultiplier }) => countSet({ capacityKey, deviceMultiplier }) > 1,
