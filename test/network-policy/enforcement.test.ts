@@ -218,6 +218,39 @@ describe.skipIf(reason !== undefined)('NetworkPolicy enforcement on three nodes'
     await becomes({ 'yc xa': true, 'zb yc': true });
   });
 
+  it("allows a DNS cache on the node, and nothing else there, by a rule for the cluster's DNS pods", async () => {
+    const [service, local, other] = ['10.96.0.10', '169.254.20.10', '169.254.20.11'];
+    await bed.sh(
+      'n0',
+      `for address in ${service} ${local} ${other}; do ip address add $address/32 dev lo; done
+      nft 'table ip cache { chain in { type filter hook prerouting priority raw; th dport 53 notrack; }
+        chain out { type filter hook output priority raw; th sport 53 notrack; }; }'`,
+    );
+    await bed.listenOnNode(0, [53, 80]);
+    const enforcer = bed.enforcer(0);
+    enforcer.setDnsServiceIPs([service]);
+    const dns = {
+      namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': 'kube-system' } },
+      podSelector: { matchLabels: { 'k8s-app': 'kube-dns' } },
+    };
+    await create('x', 'dns', { policyTypes: ['Egress'], egress: [{ to: [dns] }] });
+    await create('y', 'deny', { policyTypes: ['Egress'] });
+    const only = (allowed: boolean) => ({
+      [`xa ${service} 53`]: allowed,
+      [`xa ${local} 53`]: allowed,
+      [`xa ${local} 80`]: false,
+      [`xa ${other} 53`]: false,
+      [`yc ${service} 53`]: false,
+      [`zb ${other} 53`]: true,
+    });
+    await becomes(only(false));
+    enforcer.setDnsCacheIPs([service, local]);
+    await becomes(only(true));
+    enforcer.setDnsCacheIPs([]);
+    await becomes(only(false));
+    enforcer.setDnsServiceIPs([]);
+  });
+
   it('fails closed for a policy that nft refuses, and enforces the others', async () => {
     await restart(0, (run) => (command, args, input) => run(command, args, input?.replace('dport 666', 'dport 66666')));
     await create('x', 'refused', { ingress: [{ ports: [{ port: 666 }] }, { ports: [{ port: 80 }] }] });

@@ -1,4 +1,4 @@
-/** Runs in a pod's network namespace: echoes on TCP and UDP, and sends the probes that standard input names. */
+/** Runs in a pod's network namespace: echoes on the TCP and UDP ports of its arguments, and sends the probes that standard input names. */
 import { createSocket } from 'node:dgram';
 import { connect, createServer, isIPv6 } from 'node:net';
 import { createInterface } from 'node:readline';
@@ -27,7 +27,7 @@ function send({ id, protocol, host, port, localAddress }: Probe): void {
   open.push(() => socket.close());
 }
 
-for (const port of [80, 81]) {
+for (const port of process.argv.slice(2).map(Number)) {
   createServer((socket) => socket.on('error', () => {}).end()).listen(port, '::');
   const socket = createSocket('udp6').on('error', () => {});
   socket.on('message', (message, from) => {

@@ -15,7 +15,7 @@ import { Enforcer, type EnforcerOptions } from '../../src/node/network-policy/en
 import { TestNetwork } from '../support/hosts/test-network.ts';
 import { type MemoryServer, memoryServer } from '../support/memory-server.ts';
 import type { Probe } from './probe-agent.ts';
-import { NAMESPACES, PODS } from './random-policies.ts';
+import { NAMESPACES, PODS, PORTS } from './random-policies.ts';
 
 export type TestPod = (typeof PODS)[number];
 export const idOf = ({ namespace, name }: TestPod): string => `${namespace}${name}`;
@@ -104,6 +104,10 @@ export class Testbed {
     return enforcer;
   }
 
+  listenOnNode(node: number, ports: readonly number[]): Promise<void> {
+    return this.#startAgent(`n${node}`, ports);
+  }
+
   /** Sends the probes at once. Returns "answered ID" and "received ID" lines, having waited for the `expected` ones. */
   async probe(
     probes: readonly (Probe & { readonly from: string })[],
@@ -167,6 +171,24 @@ export class Testbed {
     }
   }
 
+  async #startAgent(id: string, ports: readonly number[]): Promise<void> {
+    const program = join(import.meta.dirname, 'probe-agent.ts');
+    const agent = spawn(
+      'nsenter',
+      [`--net=${this.#network.path(id)}`, process.execPath, program, ...ports.map(String)],
+      {
+        stdio: ['pipe', 'pipe', 'inherit'],
+      },
+    );
+    this.#agents.set(id, agent);
+    const lines = createInterface({ input: agent.stdout }).on('line', (line) => {
+      this.#lastLineAt = clock.now();
+      const [text = '', batch] = line.split('#');
+      if (Number(batch) === this.#batch) this.#seen.add(text);
+    });
+    await once(lines, 'line');
+  }
+
   async #startPod(pod: TestPod): Promise<void> {
     const { namespace, name, node, ports, ips } = pod;
     const id = idOf(pod);
@@ -181,17 +203,7 @@ export class Testbed {
         `ip address add ${ip} dev eth0; ip route add ${gateway} dev eth0; ip route add default via ${gateway}`,
       );
     }
-    const program = join(import.meta.dirname, 'probe-agent.ts');
-    const agent = spawn('nsenter', [`--net=${this.#network.path(id)}`, process.execPath, program], {
-      stdio: ['pipe', 'pipe', 'inherit'],
-    });
-    this.#agents.set(id, agent);
-    const lines = createInterface({ input: agent.stdout }).on('line', (line) => {
-      this.#lastLineAt = clock.now();
-      const [text = '', batch] = line.split('#');
-      if (Number(batch) === this.#batch) this.#seen.add(text);
-    });
-    await once(lines, 'line');
+    await this.#startAgent(id, PORTS);
     const spec = { nodeName: `n${node}`, containers: [{ name: 'main', image: 'none', ports }] };
     const created = await this.client.resource(pods).create(namespace, { metadata: { name }, spec });
     const status = { ...created.status, podIP: ips[0], podIPs: ips.map((ip) => ({ ip })) };

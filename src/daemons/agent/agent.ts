@@ -63,7 +63,7 @@ export async function startAgent(options: AgentFlags & { readonly log: Logger })
         inspectedProxy,
       }),
     );
-    const policy = await startNodePolicy(context, manager);
+    const policy = await startNodePolicy(context, network.pods, manager);
     context.informers.start();
     const { nodeName, clusterCidr, serviceClusterIpRange, clusterDomain, resolvConf, metrics } = context;
     // A joined node has learnt these from the server.

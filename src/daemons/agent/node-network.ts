@@ -1,9 +1,10 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import type { Pod } from '../../kube/api/core/v1.gen.ts';
 import { services } from '../../kube/api/core/v1.gen.ts';
 import { endpointslices } from '../../kube/api/discovery/v1.gen.ts';
 import type { Client } from '../../kube/client/client.ts';
-import type { InformerFactory } from '../../kube/client/informer.ts';
+import type { Informer, InformerFactory } from '../../kube/client/informer.ts';
 import { createEventRecorder } from '../../kube/client/recorder.ts';
 import { SyncLoop } from '../../kube/client/sync-loop.ts';
 import type { NodeDnsServer, NodeServices } from '../../kube/component-base/addon.ts';
@@ -83,6 +84,8 @@ export interface NodeNetworkOptions extends ProxyFlags {
 export interface NodeNetwork {
   /** The node's addresses at the start, the primary family's first. */
   readonly firstNodeIPs: readonly string[];
+  /** The node's pods. */
+  readonly pods: Informer<Pod>;
   /** Reports new node addresses once they can be bound; at once if they have changed since the start. */
   onNodeIPsChange(listener: (nodeIPs: readonly string[]) => void): void;
   /** Reports the address of each pod whose veth has disappeared. */
@@ -272,6 +275,7 @@ export async function startNodeNetwork(options: NodeNetworkOptions): Promise<Nod
 
   return {
     firstNodeIPs,
+    pods,
     onNodeIPsChange: (listener) => loops.onNodeIPsChange(listener),
     onPodLinkLost: (listener) => linkListeners.push(listener),
     setDnsServer(server) {

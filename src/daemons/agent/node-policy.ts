@@ -1,16 +1,22 @@
+import type { Pod } from '../../kube/api/core/v1.gen.ts';
 import { agentNodes } from '../../kube/client/agent-nodes.ts';
+import type { Informer } from '../../kube/client/informer.ts';
 import { startConditionReporter } from '../../kube/client/node-condition.ts';
 import { createEventRecorder } from '../../kube/client/recorder.ts';
 import type { ComponentManager } from '../../kube/component-base/component.ts';
 import { hostResolverIP } from '../../kube/component-base/service-addresses.ts';
 import { run } from '../../lib/process/run.ts';
 import { kernelNames } from '../../node/dataplane/names.ts';
-import { Enforcer, POLICY_CONDITION, removePolicyTable } from '../../node/network-policy/exports.ts';
+import { dnsCacheAddresses, Enforcer, POLICY_CONDITION, removePolicyTable } from '../../node/network-policy/exports.ts';
 import { deleteFlows } from '../../node/proxy/exports.ts';
 import type { AgentContext } from './context.ts';
 
 /** Starts NetworkPolicy enforcement, with the node's own credentials. If it is disabled, removes an earlier agent's rules. */
-export async function startNodePolicy(context: AgentContext, manager: ComponentManager): Promise<Enforcer | undefined> {
+export async function startNodePolicy(
+  context: AgentContext,
+  nodePods: Informer<Pod>,
+  manager: ComponentManager,
+): Promise<Enforcer | undefined> {
   const component = 'network-policy';
   const { nodeName, clock } = context;
   const client = context.client.as(component);
@@ -40,5 +46,12 @@ export async function startNodePolicy(context: AgentContext, manager: ComponentM
     },
     run,
   });
-  return manager.add(component, enforcer);
+  const onPod = (...versions: Pod[]) => {
+    if (versions.some((pod) => dnsCacheAddresses(pod).length > 0))
+      enforcer.setDnsCacheIPs([...new Set(nodePods.store.list().flatMap(dnsCacheAddresses))].sort());
+  };
+  const stop = nodePods.addHandler({ onAdd: (pod) => onPod(pod), onUpdate: onPod, onDelete: (pod) => onPod(pod) });
+  manager.add(component, enforcer);
+  manager.defer('DNS cache addresses', stop);
+  return enforcer;
 }

@@ -88,3 +88,9 @@ export function dnsRule(serviceIP: string, protocol: Protocol, allowed: boolean)
   const match = `meta l4proto ${protocol.toLowerCase()} ct original ${ip} daddr ${serviceIP} ct original proto-dst ${DNS_PORT}`;
   return `${match} ${allowed ? 'accept' : 'drop'}`;
 }
+
+/** Matches queries to a cache on the node, which exempts them from conntrack and so from DNAT. */
+export function dnsCacheRule(address: string, protocol: Protocol, allowed: boolean): string {
+  const { ip } = SYNTAX[familyOf(address) ?? 'IPv4'];
+  return `${ip} daddr ${address} ${protocol.toLowerCase()} dport ${DNS_PORT} ${allowed ? 'accept' : 'drop'}`;
+}

@@ -53,6 +53,7 @@ export class Enforcer {
   readonly #removeNodeHandler: () => void;
   #podCIDRs: readonly string[] = [];
   #dnsServiceIPs: readonly string[] = [];
+  #dnsCacheIPs: readonly string[] = [];
   #peers: PeerWatch | undefined;
   /** Undefined: the next sync writes the whole table. */
   #table: NodeTable | undefined;
@@ -87,6 +88,13 @@ export class Enforcer {
   setDnsServiceIPs(addresses: readonly string[]): void {
     if (deepEqual(addresses, this.#dnsServiceIPs)) return;
     this.#dnsServiceIPs = addresses;
+    this.#rewrite();
+  }
+
+  /** The addresses of the node's NodeLocal DNSCache. */
+  setDnsCacheIPs(addresses: readonly string[]): void {
+    if (deepEqual(addresses, this.#dnsCacheIPs)) return;
+    this.#dnsCacheIPs = addresses;
     this.#rewrite();
   }
 
@@ -180,6 +188,7 @@ export class Enforcer {
       ...this.#options,
       podCIDRs: this.#podCIDRs,
       dnsServiceIPs: this.#dnsServiceIPs,
+      dnsCacheIPs: this.#dnsCacheIPs,
       book,
       peers: this.#peers,
       writer: this.#writer,

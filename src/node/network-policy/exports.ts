@@ -1,5 +1,6 @@
 // What other components may import from node/network-policy.
 export { POLICY_CONDITION, policyFailureOf } from './condition.ts';
+export { dnsCacheAddresses } from './dns-cache.ts';
 export { clusterDnsParty, DNS_NAMESPACE, type Party, podIdentity } from './endpoint.ts';
 export { Enforcer } from './enforcer.ts';
 export { DIRECTIONS, type Direction, type Policy, parsePolicy } from './policy.ts';

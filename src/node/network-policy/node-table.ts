@@ -16,6 +16,7 @@ export interface NodeTableOptions {
   readonly podCIDRs: readonly string[];
   /** Empty if the built-in DNS server is off. */
   readonly dnsServiceIPs: readonly string[];
+  readonly dnsCacheIPs: readonly string[];
   readonly hostResolverIP?: string;
   readonly book: AddressBook;
   readonly peers: Pick<PeerWatch, 'namespaceLabels'>;
@@ -85,9 +86,10 @@ export class NodeTable {
   }
 
   #changedDns(): RulesetChange['dns'] {
-    const { dnsServiceIPs: serviceIPs, hostResolverIP, podCIDRs, peers } = this.#options;
+    const { dnsServiceIPs: serviceIPs, dnsCacheIPs: cacheIPs, hostResolverIP, podCIDRs, peers } = this.#options;
     const dns = {
       serviceIPs,
+      cacheIPs,
       hostResolverIP,
       server: clusterDnsParty(serviceIPs, podCIDRs, peers.namespaceLabels(DNS_NAMESPACE)),
     };

@@ -1,7 +1,8 @@
 import type { Steps } from '../../lib/async/steps.ts';
 import type { IPFamily } from '../../lib/net/ip.ts';
 import type { Fragment } from '../dataplane/fragment.ts';
-import { baseFragment, dnsRule, localPodElements } from './base-rules.ts';
+import { baseFragment, dnsCacheRule, dnsRule, localPodElements } from './base-rules.ts';
+import { dnsCacheParty } from './dns-cache.ts';
 import { DNS_PORT, type Party, type PodIdentity, selects } from './endpoint.ts';
 import { Memberships, PodSetIndex } from './memberships.ts';
 import { DIRECTIONS, type Direction, type Policy } from './policy.ts';
@@ -21,8 +22,13 @@ export interface RulesetChange {
   readonly policies?: readonly Policy[];
   /** By address; undefined where no pod has it any more. */
   readonly endpoints?: ReadonlyMap<string, Endpoint | undefined>;
-  /** The built-in DNS server, and the address of the host's resolvers. */
-  readonly dns?: { readonly serviceIPs: readonly string[]; readonly server: Party; readonly hostResolverIP?: string };
+  /** The built-in DNS server, and the addresses of the node's DNS cache and of the host's resolvers. */
+  readonly dns?: {
+    readonly serviceIPs: readonly string[];
+    readonly server: Party;
+    readonly cacheIPs?: readonly string[];
+    readonly hostResolverIP?: string;
+  };
 }
 
 export type FragmentChanges = Map<string, Fragment | undefined>;
@@ -172,13 +178,17 @@ export class Ruleset {
 
   #dnsRules(policies: readonly Policy[], pod: PodIdentity): string[] {
     if (!this.#dns) return [];
-    const { serviceIPs, server, hostResolverIP } = this.#dns;
-    const targets = serviceIPs.map((ip) => ({ ip, destination: server }));
-    if (hostResolverIP) targets.push({ ip: hostResolverIP, destination: { addresses: [hostResolverIP] } });
+    const { serviceIPs, server, cacheIPs = [], hostResolverIP } = this.#dns;
+    const targets = [
+      ...serviceIPs.map((ip) => ({ ip, destination: server, rule: dnsRule })),
+      ...cacheIPs.map((ip) => ({ ip, destination: dnsCacheParty(ip, server), rule: dnsCacheRule })),
+    ];
+    if (hostResolverIP)
+      targets.push({ ip: hostResolverIP, destination: { addresses: [hostResolverIP] }, rule: dnsRule });
     return (['UDP', 'TCP'] as const).flatMap((protocol) =>
-      targets.map(({ ip, destination }) => {
+      targets.map(({ ip, destination, rule }) => {
         const query = { source: { addresses: [], pod }, destination, protocol, port: DNS_PORT };
-        return dnsRule(ip, protocol, evaluate(policies, 'egress', query).allowed);
+        return rule(ip, protocol, evaluate(policies, 'egress', query).allowed);
       }),
     );
   }

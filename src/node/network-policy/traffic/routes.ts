@@ -3,7 +3,8 @@ import type { Service, ServicePort } from '../../../kube/api/core/v1.gen.ts';
 import { serviceOfSlice } from '../../../kube/api/helpers/service-slices.ts';
 import { familyOf } from '../../../lib/net/ip.ts';
 import { hostPortsOf } from '../../dataplane/host-ports.ts';
-import { clusterDnsParty, DNS_NAMESPACE } from '../endpoint.ts';
+import { dnsCacheAddresses, dnsCacheParty } from '../dns-cache.ts';
+import { clusterDnsParty, DNS_NAMESPACE, DNS_PORT, type Party } from '../endpoint.ts';
 import type { Protocol } from '../policy.ts';
 import { type ClusterSnapshot, externalAddresses, type Host, hostAt, namespaceLabels, nodeAddresses } from './hosts.ts';
 import type { TrafficQuery } from './query.ts';
@@ -26,6 +27,8 @@ export function routesToHost(cluster: ClusterSnapshot, source: Host, host: Host,
   const { port, protocol } = containerPort(host, wanted);
   const direct = host.addresses.length > 1 ? host.addresses.map((one) => ({ ...host, addresses: [one] })) : [host];
   if (host.pod) return direct.map((backend) => ({ backend, protocol, port }));
+  const cached = routesToDnsCache(cluster, source, host.addresses, { port, protocol });
+  if (cached.length > 0) return cached;
   for (const service of cluster.services) {
     const isExternal = externalAddresses(service).some((address) => host.addresses.includes(address));
     const servicePort = service.spec.ports?.find(
@@ -81,10 +84,37 @@ export function routesToService(cluster: ClusterSnapshot, source: Host, service:
       `Service ${name} has no port ${wanted.port}${protocol ? `/${protocol}` : ''}. Its ports: ${known}.`,
     );
   }
+  const cached = routesToDnsCache(cluster, source, service.spec.clusterIPs ?? [], servicePort);
+  if (cached.length > 0) return cached;
   return backends(cluster, source, service, servicePort).filter(
     ({ backend }) => internalTrafficPolicy !== 'Local' || backend.node === source.node,
   );
 }
+
+/** NodeLocal DNSCache answers on the source's node, before any Service. */
+function routesToDnsCache(
+  cluster: ClusterSnapshot,
+  source: Host,
+  addresses: readonly string[],
+  { port, protocol }: Pick<Route, 'port' | 'protocol'>,
+): Route[] {
+  if (port !== DNS_PORT || protocol === 'SCTP' || !source.node) return [];
+  const cached = cluster.pods.filter(({ spec }) => spec.nodeName === source.node).flatMap(dnsCacheAddresses);
+  const service = cluster.services.find(
+    ({ metadata }) => metadata.namespace === DNS_NAMESPACE && metadata.name === 'kube-dns',
+  );
+  const server = dnsServer(cluster, source, service);
+  return addresses
+    .filter((address) => cached.includes(address))
+    .map((address) => ({ backend: dnsHost(dnsCacheParty(address, server), source), protocol, port }));
+}
+
+function dnsServer(cluster: ClusterSnapshot, source: Host, service: Service | undefined): Party {
+  const podCIDRs = cluster.nodes.find(({ metadata }) => metadata.name === source.node)?.spec.podCIDRs ?? [];
+  return clusterDnsParty(service?.spec.clusterIPs ?? [], podCIDRs, namespaceLabels(cluster, DNS_NAMESPACE));
+}
+
+const dnsHost = (party: Party, { node }: Host): Host => ({ ...party, id: { kind: 'ClusterDNS' }, node });
 
 function containerPort({ id, object }: Host, { port, protocol }: Port): { port: number; protocol: Protocol } {
   if (typeof port === 'number') return { port, protocol: protocol ?? 'TCP' };
@@ -134,7 +164,5 @@ function backends(
     ({ metadata }) => metadata.labels?.['endpointslice.kubernetes.io/managed-by'] === 'skiff-dns',
   );
   if (!first || !isBuiltInDns) return routes;
-  const podCIDRs = cluster.nodes.find(({ metadata }) => metadata.name === source.node)?.spec.podCIDRs ?? [];
-  const server = clusterDnsParty(service.spec.clusterIPs ?? [], podCIDRs, namespaceLabels(cluster, DNS_NAMESPACE));
-  return [{ ...first, backend: { ...server, id: { kind: 'ClusterDNS' }, node: source.node } }];
+  return [{ ...first, backend: dnsHost(dnsServer(cluster, source, service), source) }];
 }
