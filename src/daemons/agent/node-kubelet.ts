@@ -35,6 +35,7 @@ import {
   startLocalPathAgent,
   systemMounter,
 } from '../../node/kubelet/exports.ts';
+import { standardCniDirs, waitForMultus } from '../../node/network/exports.ts';
 import { loadDiagnosticsNode } from '../../troubleshoot/support-bundle/exports.ts';
 import type { AgentContext } from './context.ts';
 import { guardPodNetwork } from './foreign-network.ts';
@@ -97,6 +98,8 @@ export async function startNodeKubelet(
   const configuration = config.tracing;
   const tracer = configuration && manager.add('tracer', await startTracer({ configuration, resource, clock, log }));
   const healthMetrics = new HealthMetrics();
+  const nodeRefusal = guardPodNetwork(context, manager);
+  const multusRefusal = waitForMultus(network.pods, runtime.options.cniConfDir ?? standardCniDirs.cniConfDir, clock);
   const kubelet = await startKubelet({
     tracer,
     config,
@@ -159,7 +162,7 @@ export async function startNodeKubelet(
         log,
       }),
     }),
-    podNetworkRefusal: guardPodNetwork(context, manager),
+    podNetworkRefusal: (pod) => nodeRefusal() ?? multusRefusal(pod),
     networkPolicy,
     dockerDns: { runDir: paths.runDir, hasAllPorts: !context.networkSettings.disabled.includes('proxy') },
     clusterDns: config.clusterDNS,

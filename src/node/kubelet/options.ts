@@ -1,4 +1,4 @@
-import type { Service } from '../../kube/api/core/v1.gen.ts';
+import type { Pod, Service } from '../../kube/api/core/v1.gen.ts';
 import type { Client } from '../../kube/client/client.ts';
 import type { Tracer } from '../../kube/component-base/tracing/tracer.ts';
 import type { Clock } from '../../lib/async/clock.ts';
@@ -63,8 +63,8 @@ export interface KubeletOptions {
   readonly resolveEnv: ResolveEnv;
   readonly networkPolicy?: NetworkPolicyHooks;
   readonly isPaused?: ProbeManagerOptions['isPaused'];
-  /** Why no pod may get an address now. Pods that have one are not affected. */
-  readonly podNetworkRefusal?: () => string | undefined;
+  /** Why the pod may not get an address now. Pods that have one are not affected. */
+  readonly podNetworkRefusal?: (pod: Pod) => string | undefined;
   /** For DOCKER_DNS_ANNOTATION: the DNS server's run directory, and whether Skiff's proxy runs. Default: `rootDir`, and no. */
   readonly dockerDns?: { readonly runDir: string; readonly hasAllPorts: boolean };
   /** Starts the HTTPS server for logs and streams; its port goes into the Node. */

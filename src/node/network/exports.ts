@@ -20,6 +20,7 @@ export { POD_LINKS } from './firewalld-zones.ts';
 export { isOtherPodNetworkLink, readCniConfigs } from './foreign-cni.ts';
 export { FORWARDING } from './forwarding.ts';
 export { startLoadBalancerIPs } from './load-balancer-ips.ts';
+export { waitForMultus } from './multus-wait.ts';
 export { areKernelNamesLocked, lockKernelNames, requireKernelNamesFree } from './name-lock.ts';
 export { outsideLookupError } from './outside-lookup.ts';
 export { PathProber } from './path-probe/path-prober.ts';

@@ -15,6 +15,11 @@ export type CniConfigs = ReadonlyMap<string, () => unknown>;
 const MAX_FILE_BYTES = 1 << 20;
 const MAX_DELEGATIONS = 4;
 
+const firstPlugin = (config: unknown): unknown => listAt(config, 'plugins')[0] ?? config;
+
+export const isMultusConfig = (config: unknown): boolean =>
+  /^multus(-shim)?$/.test(String(fieldOf(firstPlugin(config), 'type')));
+
 /**
  * The file that the runtime uses for new pods, if that gives them addresses from other leases than Skiff's. The runtime
  * takes the first file by name.
@@ -22,9 +27,9 @@ const MAX_DELEGATIONS = 4;
 export function foreignConfigIn(configs: CniConfigs, own: OwnNetwork): string | undefined {
   const files = [...configs.keys()];
   const usesOwnLeases = (config: unknown, depth: number): boolean => {
-    const [plugin = config] = listAt(config, 'plugins');
+    const plugin = firstPlugin(config);
     const ipam = (field: string) => fieldOf(plugin, 'ipam', field);
-    if (!/^multus(-shim)?$/.test(String(fieldOf(plugin, 'type'))))
+    if (!isMultusConfig(config))
       return fieldOf(config, 'name') === own.name && ipam('type') === 'host-local' && ipam('dataDir') === own.leasesDir;
     return depth < MAX_DELEGATIONS && usesOwnLeases(delegateOf(plugin), depth + 1);
   };

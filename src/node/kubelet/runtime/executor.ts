@@ -68,7 +68,7 @@ export interface ExecutorOptions {
   readonly terminator: Terminator;
   readonly prepareSandbox?: () => Promise<void>;
   readonly networkPolicy?: NetworkPolicyHooks;
-  readonly podNetworkRefusal?: () => string | undefined;
+  readonly podNetworkRefusal?: (pod: Pod) => string | undefined;
   readonly setUpDockerDns: (pod: Pod, sandboxId: string, podIPs: readonly string[]) => Promise<void>;
   readonly settings: SandboxSettings;
   /** `<podsDir>/<uid>`: hosts file and termination messages; volumes are beside them. */
@@ -113,7 +113,7 @@ export class Executor {
       await recordResolvConf(join(podsDir, podUid(pod)), config.dnsConfig);
       const marked = { ...config.annotations, ...(handler && { [annotations.runtimeHandler]: handler }) };
       await this.#options.prepareSandbox?.();
-      const refusal = () => sandboxRefusal(pod, this.#options.podNetworkRefusal);
+      const refusal = () => sandboxRefusal(pod, () => this.#options.podNetworkRefusal?.(pod));
       return await createUnlessRefused(cri, refusal, () =>
         cri.runPodSandbox({ ...config, annotations: marked }, handler),
       );

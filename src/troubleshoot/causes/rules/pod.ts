@@ -15,6 +15,7 @@ import { closest, listed, similarName, title } from '../model/text.ts';
 import { apiServerBlocked } from './api-access.ts';
 import { exitCauses, quietCauses, waitingCauses } from './container.ts';
 import { IMAGE_REASONS, imageCause } from './image.ts';
+import { multusCauses, unattachedCauses } from './multus.ts';
 import { dnsBlocked, lacksAnyDns } from './network-policy.ts';
 import { deletionRisk } from './pod-data.ts';
 import { referenceCauses } from './references.ts';
@@ -143,6 +144,7 @@ function readyCauses(pod: Pod, cluster: Cluster): readonly Cause[] {
   const causes = [
     ...referenceCauses(pod, cluster, true),
     ...quiet,
+    ...unattachedCauses(pod, cluster),
     ...(isIsolated ? apiServerBlocked(pod, cluster) : []),
     ...(dns
       ? [{ ...dns, after, ...(!(cluster.isForecast && lacksAnyDns(pod, cluster)) && { severity: 'warning' as const }) }]
@@ -187,6 +189,8 @@ function failingCauses(pod: Pod, cluster: Cluster): readonly Cause[] {
   const own = statuses.flatMap((one) => containerCauses(pod, one, references.length > 0, cluster));
   if (references.length + own.length > 0) return [...references, ...own];
   const waiting = statuses.find(({ state }) => state?.waiting);
+  const multus = podCondition(pod, 'PodReadyToStartContainers')?.status === 'True' ? [] : multusCauses(pod, cluster);
+  if (multus.length > 0) return multus;
   if (waiting || status.phase !== 'Running') return [setUpCause(pod, waiting, cluster)];
   if (pod.status.containerStatuses?.some(({ state }) => state?.terminated)) return sidecarCauses(pod, cluster);
   const gates = (spec.readinessGates ?? [])
