@@ -32,7 +32,7 @@ export const cli: AddonCli = {
     },
     'ingress hand-over': {
       notes: [
-        'The other controller gets the class skiff with its Ingresses, and Skiff frees ports 80 and 443. If Skiff serves the class in its place, run this before you install the controller. Uninstalling the controller, or "skiff ingress serve skiff", undoes it.',
+        'The other controller gets the class skiff with its Ingresses, and Skiff frees ports 80 and 443. Run this before you install Traefik or ingress-nginx: Skiff serves the Ingresses until that is ready. Uninstalling the controller, or "skiff ingress serve skiff", undoes it.',
       ],
     },
     'explain route': {

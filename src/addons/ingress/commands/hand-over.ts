@@ -1,4 +1,5 @@
-import { configmaps } from '../../../kube/api/core/v1.gen.ts';
+import { configmaps, services } from '../../../kube/api/core/v1.gen.ts';
+import { endpointslices } from '../../../kube/api/discovery/v1.gen.ts';
 import { unlessNotFound } from '../../../kube/api/machinery/errors.ts';
 import { type Ingress, type IngressClass, ingressclasses, ingresses } from '../../../kube/api/networking/v1.gen.ts';
 import type { Client } from '../../../kube/client/client.ts';
@@ -16,9 +17,19 @@ import {
   isOwnClass,
   ORIGINAL_CONTROLLERS,
   ownClassLookup,
+  STAND_IN,
 } from '../v1/classes/class.ts';
 import { CLASS_ALLOWLIST } from '../v1/classes/class-allowlist.ts';
-import { decodeHandOver, encodeHandOver, HAND_OVER, isHandedOver, saveClass } from '../v1/classes/hand-over.ts';
+import { isStarting } from '../v1/classes/controller-start.ts';
+import {
+  decodeHandOver,
+  encodeHandOver,
+  findStandIn,
+  HAND_OVER,
+  isHandedOver,
+  saveClass,
+  standInFor,
+} from '../v1/classes/hand-over.ts';
 import { traefikCrds } from '../v1/traefik/crds.ts';
 
 interface HandOverOptions {
@@ -54,12 +65,12 @@ export async function handOverTo(
   ]);
   const classOf = ownClassLookup(classes);
   const moves = (to: string, one: IngressClass | undefined) =>
-    one && isOwnClass(one) && [CLASS_NAME, to].includes(one.metadata.name);
+    one && isOwnClass(one) && [CLASS_NAME, STAND_IN.name, to].includes(one.metadata.name);
   const staying = (to: string) => items.filter((one) => classOf(one) && !moves(to, classOf(one)));
   if (record) {
-    const { to } = decodeHandOver(record);
-    if ((name ?? to) === to)
-      return [`The ingress is handed over to the class ${to} already.`, ...cautions(staying(to))].join('\n');
+    const { to, state } = decodeHandOver(record);
+    const done = state === 'requested' ? waiting(to) : `The ingress is handed over to the class ${to} already.`;
+    if ((name ?? to) === to) return [done, ...cautions(staying(to))].join('\n');
     throw new Error(
       `The ingress is handed over to the class ${to}.\nTo take it back first, run: ${advised(`ingress serve ${CLASS_NAME}`)}`,
     );
@@ -68,10 +79,8 @@ export async function handOverTo(
     throw new Error(
       `Skiff does not serve the class ${CLASS_NAME}, so there is nothing to hand over.\nSee "${advised('addon list')}".`,
     );
-  const target = chooseTarget(classes, name);
-  const to = target.metadata.name;
+  const { to, like, target } = chooseTarget(classes, name);
   const moving = items.filter((one) => moves(to, classOf(one)));
-  const like = dialectOf(target) ?? ORIGINAL_CONTROLLERS.get(target.spec.controller);
   const lost = [
     ...classes.filter((one) => moves(to, one)).flatMap((one) => lostRestrictions(one, undefined)),
     ...moving.flatMap((one) => lostRestrictions(one, like)),
@@ -87,19 +96,34 @@ export async function handOverTo(
       `${losses.join(' ')} Replace them with its own.\nWith --force it serves the Ingresses without them.`,
     );
   for (const { metadata } of traefikCrds) await shareCrd(client, 'ingress', metadata.name);
-  const saved = isOwnClass(target) ? [saveClass(target)] : [];
+  const own = target && isOwnClass(target) ? target : undefined;
+  const saved = own ? [saveClass(own)] : [];
   const data = encodeHandOver({ to, state: 'requested', saved });
   await client.resource(configmaps).create(HAND_OVER.namespace, { metadata: { name: HAND_OVER.name }, data });
   const back = `Skiff takes over again when that controller is uninstalled with its IngressClass, or after: ${advised(`ingress serve ${CLASS_NAME}`)}`;
-  if (isOwnClass(target)) {
-    await api.delete('', to, { preconditions: { uid: target.metadata.uid } });
-    const done = `Skiff has removed its IngressClass ${to}, whose Ingresses are down until you install the controller. That then also serves the class ${CLASS_NAME}.`;
-    return [done, back, ...cautions(staying(to), moving)].join('\n');
+  if (own) {
+    // Left by a hand-over whose record was deleted.
+    if (findStandIn(classes)) await api.delete('', STAND_IN.name);
+    await api.create('', standInFor(own));
+    await api.delete('', to, { preconditions: { uid: own.metadata.uid } });
   }
+  if (!target || own || (await hasNoReadyPod(client, target)))
+    return [waiting(to), back, ...cautions(staying(to), moving)].join('\n');
   await waitFor(async () => (await api.list('')).items.some(isHandedOver));
   const count = `${moving.length} ${moving.length === 1 ? 'Ingress' : 'Ingresses'}`;
   const done = `The controller ${target.spec.controller} now has the class ${CLASS_NAME} (${count}), and Skiff frees its ports unless a Gateway uses them.`;
   return [done, back, ...cautions(staying(to), moving)].join('\n');
+}
+
+const waiting = (to: string) =>
+  `Skiff serves its Ingresses until the controller of the class ${to} is installed and ready. That then gets the class ${CLASS_NAME} and Skiff's ports.`;
+
+async function hasNoReadyPod(client: Client, target: IngressClass): Promise<boolean> {
+  const [all, slices] = await Promise.all([
+    client.resource(services).list(''),
+    client.resource(endpointslices).list(''),
+  ]);
+  return isStarting(target, all.items, slices.items);
 }
 
 /** Ends a hand-over of the class, if there is one and no other controller has a class of that name. */
@@ -107,7 +131,11 @@ export async function takeBack(client: Client, name: string): Promise<void> {
   const record = await findRecord(client);
   if (!record) return;
   const current = decodeHandOver(record);
-  if (name !== CLASS_NAME && !(name === current.to && current.state === 'requested')) return;
+  if (name !== CLASS_NAME) {
+    if (name !== current.to || current.state !== 'requested') return;
+    const existing = await client.resource(ingressclasses).get('', name).catch(unlessNotFound);
+    if (existing && !isOwnClass(existing)) return;
+  }
   await client.resource(configmaps).update({ ...record, data: encodeHandOver({ ...current, state: 'returning' }) });
   await waitFor(async () => !(await findRecord(client)));
 }
@@ -120,14 +148,26 @@ async function waitFor(isDone: () => Promise<boolean>): Promise<void> {
       );
 }
 
-function chooseTarget(classes: readonly IngressClass[], name: string | undefined): IngressClass {
+/** `target` is absent for Traefik or ingress-nginx before it is installed. */
+function chooseTarget(
+  classes: readonly IngressClass[],
+  name: string | undefined,
+): { to: string; like: Dialect | undefined; target?: IngressClass } {
   const foreign = classes.filter((one) => !isOwnClass(one));
-  const imitated = classes.filter((one) => isOwnClass(one) && dialectOf(one) !== 'skiff');
+  const imitated = classes.filter(
+    (one) => isOwnClass(one) && dialectOf(one) !== 'skiff' && one !== findStandIn(classes),
+  );
   const candidates = name === undefined && foreign.length > 0 ? foreign : [...foreign, ...imitated];
   const [found, second] = candidates.filter(({ metadata }) => (name ?? metadata.name) === metadata.name);
-  if (found && !second) return found;
+  if (found && !second) {
+    const like = dialectOf(found) ?? ORIGINAL_CONTROLLERS.get(found.spec.controller);
+    return { to: found.metadata.name, like, target: found };
+  }
+  if (name === 'traefik' || name === 'nginx') return { to: name, like: name };
   if (candidates.length === 0)
-    throw new Error('No other ingress controller has an IngressClass.\nInstall the controller first.');
+    throw new Error(
+      'No other ingress controller has an IngressClass.\nInstall the controller first, or name the class traefik or nginx.',
+    );
   throw new UsageError(
     `Name the other controller's IngressClass: ${listed(candidates.map(({ metadata }) => metadata.name))}.`,
   );

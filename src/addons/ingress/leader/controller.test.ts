@@ -4,6 +4,7 @@ import { inventoryFrom } from '../../../../test/support/ingress-manifests.ts';
 import { memoryControlPlane } from '../../../../test/support/memory-control-plane.ts';
 import type { SubjectAccessReview } from '../../../kube/api/authorization/v1.gen.ts';
 import { configmaps, events, nodes, services } from '../../../kube/api/core/v1.gen.ts';
+import { endpointslices } from '../../../kube/api/discovery/v1.gen.ts';
 import type { ResourceType } from '../../../kube/api/machinery/resource.ts';
 import { ingressclasses, ingresses, networkpolicies } from '../../../kube/api/networking/v1.gen.ts';
 import { rolebindings, roles } from '../../../kube/api/rbac/v1.gen.ts';
@@ -141,9 +142,44 @@ test('a hand-over that would drop a restriction needs --force, and a served clas
   );
   expect(await controllersOf(client)).toEqual(before);
   await handOverTo(client, 'traefik', { force: true });
-  expect(await controllersOf(client)).toEqual({ skiff: 'skiff.dev/ingress' });
+  expect(await controllersOf(client)).toEqual({ skiff: 'skiff.dev/ingress', 'skiff-stand-in': 'skiff.dev/traefik' });
   expect(await serveClass(client, 'traefik', {}, enable)).toContain('to clients from 10.0.0.0/8');
+  expect(await controllersOf(client)).toEqual(before);
 });
+
+test.each(['traefik', 'skiff'])(
+  "Ingresses of the class %s are served until the chart's controller is ready",
+  async (name) => {
+    const { client, enable, isDefault, create, report, addresses } = await start();
+    await enable();
+    await expect.poll(isDefault).toBe(true);
+    if (name === 'traefik') await serveClass(client, name, {}, enable);
+    await expect(handOverTo(client, 'trafik', {})).rejects.toThrow('traefik');
+    expect(await handOverTo(client, 'traefik', {})).toContain(
+      'until the controller of the class traefik is installed and ready',
+    );
+    const labels = { 'app.kubernetes.io/name': 'traefik', 'app.kubernetes.io/instance': 'edge' };
+    const spec = { type: 'LoadBalancer', ports: [{ port: 80 }] } as const;
+    await client.resource(services).create('default', { metadata: { name: 'edge', labels }, spec });
+    const controller = 'traefik.io/ingress-controller';
+    await client.resource(ingressclasses).create('', { metadata: { name: 'traefik', labels }, spec: { controller } });
+    await create('web', { ingressClassName: name });
+    await report();
+    await expect.poll(() => addresses('web')).toEqual([{ ip: '192.0.2.1' }]);
+    expect((await controllersOf(client)).skiff).toBe('skiff.dev/ingress');
+    expect((await client.resource(events).list('default')).items.map(({ reason }) => reason)).not.toContain(
+      'IngressClassNotFound',
+    );
+
+    await client.resource(endpointslices).create('default', {
+      metadata: { name: 'edge', labels: { 'kubernetes.io/service-name': 'edge' } },
+      addressType: 'IPv4',
+      endpoints: [{ addresses: ['10.244.0.9'], conditions: { ready: true } }],
+    });
+    await expect.poll(() => controllersOf(client)).toEqual({ skiff: controller, traefik: controller });
+    await expect.poll(() => getStatus(client)).toBeUndefined();
+  },
+);
 
 test("stops writing an Ingress's addresses when another controller keeps replacing them", async () => {
   const { client, enable, create, report, addresses, createClass } = await start();

@@ -1,10 +1,12 @@
-import { configmaps } from '../../../kube/api/core/v1.gen.ts';
-import { ingressclasses, ingresses } from '../../../kube/api/networking/v1.gen.ts';
+import { configmaps, services } from '../../../kube/api/core/v1.gen.ts';
+import { endpointslices } from '../../../kube/api/discovery/v1.gen.ts';
+import { type IngressClass, ingressclasses, ingresses } from '../../../kube/api/networking/v1.gen.ts';
 import type { AddonContext } from '../../../kube/component-base/addon.ts';
 import type { Running } from '../../../kube/component-base/component.ts';
 import type { SourceDefinition } from '../model/source.ts';
 import { startLoop } from '../state/loop.ts';
-import { CLASS_NAME, isOwnClass, ownClassLookup } from './classes/class.ts';
+import { CLASS_NAME, isOwnClass, ownClassLookup, STAND_IN } from './classes/class.ts';
+import { isStarting } from './classes/controller-start.ts';
 import { HAND_OVER } from './classes/hand-over.ts';
 import { keepClass } from './classes/keep-class.ts';
 import { traefikTypes } from './classes/traefik-resources.ts';
@@ -22,7 +24,13 @@ export const ingressSource: SourceDefinition = {
   leaderRules: [
     { apiGroups, resources: ['ingresses/status'], verbs: ['update'] },
     { apiGroups, resources: ['ingressclasses'], verbs: ['create'] },
-    { apiGroups, resources: ['ingressclasses'], resourceNames: [CLASS_NAME], verbs: ['patch', 'delete'] },
+    {
+      apiGroups,
+      resources: ['ingressclasses'],
+      resourceNames: [CLASS_NAME, STAND_IN.name],
+      verbs: ['patch', 'delete'],
+    },
+    { apiGroups: ['discovery.k8s.io'], resources: ['endpointslices'], verbs: ['list', 'watch'] },
     { apiGroups: [''], resources: ['events'], verbs: ['create', 'patch', 'update'] },
   ],
   watch,
@@ -46,8 +54,27 @@ function watch(context: AddonContext, setActive: (active: boolean) => void): Run
     active ||= ingressInformer.store.list().some(ownClassLookup(classes));
     setActive(active);
     const handOver = records.store.get(HAND_OVER.namespace, HAND_OVER.name);
-    await keepClass(context.client, { classes, ingresses: ingressInformer.store.list(), handOver });
+    await keepClass(context.client, {
+      classes,
+      ingresses: ingressInformer.store.list(),
+      handOver,
+      isStarting: waitsFor,
+    });
   });
+  let followsEndpoints = false;
+  /** Only a hand-over needs Services and their endpoints here. */
+  const waitsFor = (target: IngressClass): boolean => {
+    const [all, slices] = [context.informers.informer(services), context.informers.informer(endpointslices)];
+    if (!followsEndpoints) {
+      followsEndpoints = true;
+      const onChange = () =>
+        records.store.get(HAND_OVER.namespace, HAND_OVER.name)?.data?.state === 'requested' && loop.trigger();
+      const handler = { onAdd: onChange, onUpdate: onChange, onDelete: onChange };
+      removers.push(all.addHandler(handler), slices.addHandler(handler));
+      Promise.all([all.hasSynced, slices.hasSynced]).then(onChange, () => {});
+    }
+    return !all.synced || !slices.synced || isStarting(target, all.store.list(), slices.store.list());
+  };
   const unserved = watchUnserved(context);
   const onClass = () => loop.trigger();
   const onIngress = () => active || loop.trigger();

@@ -86,10 +86,13 @@ export function watchUnserved(context: AddonContext): Running {
     if (!classInformer.synced || !ingressInformer.synced || !classInformer.store.get('', CLASS_NAME)) return;
     const [now, before] = [clock.now(), recorded];
     const all = ingressInformer.store.list();
+    const isServed = ownClassLookup(classes);
     deleted = new Set(
       all.map(classNameOf).filter((name) => deleted.has(name) && !classInformer.store.get('', name ?? '')),
     );
-    const waiting = all.filter((ingress) => !hasAddress(ingress) || deleted.has(classNameOf(ingress)));
+    const waiting = all.filter(
+      (ingress) => !isServed(ingress) && (!hasAddress(ingress) || deleted.has(classNameOf(ingress))),
+    );
     recorded = new Map();
     for (const ingress of waiting) {
       const warning = unservedWarning(ingress, classes, now, deleted.has(classNameOf(ingress)));

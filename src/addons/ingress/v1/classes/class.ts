@@ -32,11 +32,22 @@ export const isOwnClass = (ingressClass: IngressClass): boolean => dialectOf(ing
 export const classNameOf = ({ metadata, spec }: Ingress): string | undefined =>
   spec.ingressClassName ?? metadata.annotations?.['kubernetes.io/ingress.class'];
 
+/** A copy of a class that has made room for a chart's. It serves that class's Ingresses until the hand-over. */
+export const STAND_IN = {
+  name: 'skiff-stand-in',
+  of: 'skiff.dev/stands-in-for',
+  /** The usual annotation would put the stand-in's name into new Ingresses. */
+  isDefault: 'skiff.dev/stands-in-for-default',
+} as const;
+
 /** Returns a lookup of the class with which Skiff serves an Ingress. It finds none for other controllers' Ingresses. */
 export function ownClassLookup(classes: readonly IngressClass[]): (ingress: Ingress) => IngressClass | undefined {
   const own = classes.filter(isOwnClass);
   const byName = new Map(own.map((one) => [one.metadata.name, one]));
-  const fallback = defaultClass(own);
+  const standIn = byName.get(STAND_IN.name);
+  const { [STAND_IN.of]: replaced, [STAND_IN.isDefault]: wasDefault } = standIn?.metadata.annotations ?? {};
+  if (standIn && replaced && !byName.has(replaced)) byName.set(replaced, standIn);
+  const fallback = wasDefault === 'true' ? standIn : defaultClass(own);
   return (ingress) => {
     if (isFederationTemplate(ingress)) return undefined;
     const name = classNameOf(ingress);

@@ -1,6 +1,8 @@
 import { expect, test } from 'vitest';
+import { ingressOf } from '../../../../../test/support/ingress-fixtures.ts';
 import type { IngressClass } from '../../../../kube/api/networking/v1.gen.ts';
-import { decodeHandOver, encodeHandOver, type HandOver, nextStep, saveClass } from './hand-over.ts';
+import { DEFAULT_ANNOTATION, ownClassLookup } from './class.ts';
+import { decodeHandOver, encodeHandOver, type HandOver, nextStep, saveClass, standInFor } from './hand-over.ts';
 
 const classOf = (name: string, controller: string, annotations = {}) =>
   ({ kind: 'IngressClass', metadata: { name, labels: {}, annotations }, spec: { controller } }) as IngressClass;
@@ -31,6 +33,19 @@ test.each([1, 2, 3, 20])('the classes return unchanged if the controller is unin
   );
   expect(end.record).toBeUndefined();
   expect(new Set(end.classes)).toEqual(new Set([own, imitation]));
+});
+
+test("a stand-in keeps its class's allowlist and its Ingresses without a class, but is not the default for new ones", () => {
+  const annotations = { ...imitation.metadata.annotations, [DEFAULT_ANNOTATION]: 'true' };
+  const draft = standInFor(classOf('nginx', 'skiff.dev/ingress-nginx', annotations));
+  const standIn = classOf(draft.metadata?.name ?? '', draft.spec?.controller ?? '', draft.metadata?.annotations);
+  expect(standIn.metadata.annotations).toMatchObject(imitation.metadata.annotations ?? {});
+  expect(standIn.metadata.annotations).not.toHaveProperty([DEFAULT_ANNOTATION]);
+  const lookup = ownClassLookup([own, original, standIn]);
+  const classes = ['nginx', undefined, 'skiff'].map((ingressClassName) =>
+    lookup(ingressOf('web', { ingressClassName })),
+  );
+  expect(classes).toEqual([standIn, standIn, own]);
 });
 
 test('a damaged record is refused', () => {

@@ -5,7 +5,7 @@ import type { Draft } from '../../../../kube/api/machinery/resource.ts';
 import type { IngressClass } from '../../../../kube/api/networking/v1.gen.ts';
 import { isJsonObject } from '../../../../kube/schema/json/json.ts';
 import { jsonParse } from '../../../../lib/json-parse.ts';
-import { CLASS_NAME, CONTROLLER_NAME, DEFAULT_ANNOTATION, isOwnClass } from './class.ts';
+import { CLASS_NAME, CONTROLLER_NAME, DEFAULT_ANNOTATION, isOwnClass, STAND_IN } from './class.ts';
 
 /** The ConfigMap that records it. A class's controller is immutable, so classes are deleted, and this keeps their copies. */
 export const HAND_OVER = { namespace: 'kube-system', name: 'skiff-ingress-hand-over' } as const;
@@ -16,7 +16,7 @@ export const HANDED_OVER_ANNOTATION = 'skiff.dev/handed-over-to';
 export interface HandOver {
   /** The other controller's IngressClass. */
   readonly to: string;
-  /** "requested" until that class exists, and "returning" after `skiff ingress serve`. */
+  /** "requested" until that class exists and its controller has started, and "returning" after `skiff ingress serve`. */
   readonly state: 'requested' | 'active' | 'returning';
   readonly saved: readonly SavedClass[];
 }
@@ -34,6 +34,17 @@ export const saveClass = ({ metadata: { name, labels = {}, annotations = {} }, s
   labels,
   annotations,
 });
+
+export function standInFor({ metadata, spec }: IngressClass): Draft<IngressClass> {
+  const { [DEFAULT_ANNOTATION]: isDefault, ...kept } = metadata.annotations ?? {};
+  const annotations = { ...kept, [STAND_IN.of]: metadata.name, ...(isDefault && { [STAND_IN.isDefault]: isDefault }) };
+  return { metadata: { name: STAND_IN.name, annotations }, spec };
+}
+
+export const findStandIn = (classes: readonly IngressClass[]): IngressClass | undefined =>
+  classes.find(
+    (one) => one.metadata.name === STAND_IN.name && isOwnClass(one) && one.metadata.annotations?.[STAND_IN.of],
+  );
 
 export const encodeHandOver = ({ to, state, saved }: HandOver) => ({ to, state, saved: JSON.stringify(saved) });
 
@@ -67,17 +78,23 @@ export type HandOverStep =
   | { readonly type: 'finish' };
 
 /** The next write. A class is saved before it is deleted, so a new leader can continue after any step. */
-export function nextStep(handOver: HandOver, classes: readonly IngressClass[]): HandOverStep | undefined {
+export function nextStep(
+  handOver: HandOver,
+  classes: readonly IngressClass[],
+  isStarting: (target: IngressClass) => boolean = () => false,
+): HandOverStep | undefined {
   const { to, state, saved } = handOver;
   const named = (name: string) => classes.find(({ metadata }) => metadata.name === name);
   const own = named(CLASS_NAME);
   const target = classes.find((one) => one.metadata.name === to && !isOwnClass(one));
   if (state === 'requested') {
-    if (!target) return undefined;
+    if (!target || isStarting(target)) return undefined;
     const all = [...saved, ...(own && isOwnClass(own) ? [saveClass(own)] : [])];
     return { type: 'record', handOver: { to, state: 'active', saved: all } };
   }
+  const standIn = findStandIn(classes);
   if (state === 'active' && target) {
+    if (standIn) return { type: 'delete', ingressClass: standIn };
     if (own) return isOwnClass(own) ? { type: 'delete', ingressClass: own } : undefined;
     const wasDefault = saved.some(
       ({ name, annotations }) => name === CLASS_NAME && annotations[DEFAULT_ANNOTATION] === 'true',
@@ -90,7 +107,7 @@ export function nextStep(handOver: HandOver, classes: readonly IngressClass[]): 
   if (state === 'active') return { type: 'record', handOver: { ...handOver, state: 'returning' } };
   if (own && isHandedOver(own)) return { type: 'delete', ingressClass: own };
   const missing = saved.find(({ name }) => !named(name));
-  if (!missing) return { type: 'finish' };
+  if (!missing) return standIn ? { type: 'delete', ingressClass: standIn } : { type: 'finish' };
   const { controller, ...metadata } = missing;
   return { type: 'create', ingressClass: { metadata, spec: { controller } } };
 }

@@ -9,11 +9,12 @@ interface Observed {
   readonly classes: readonly IngressClass[];
   readonly ingresses: readonly Ingress[];
   readonly handOver: ConfigMap | undefined;
+  readonly isStarting: (target: IngressClass) => boolean;
 }
 
 /** Makes at most one write, whose event leads to the next call. */
-export async function keepClass(client: Client, { classes, ingresses, handOver }: Observed): Promise<void> {
-  const step = handOver && nextStep(decodeHandOver(handOver), classes);
+export async function keepClass(client: Client, { classes, ingresses, handOver, isStarting }: Observed): Promise<void> {
+  const step = handOver && nextStep(decodeHandOver(handOver), classes, isStarting);
   if (step) return takeStep(client, handOver, step).catch(unlessOutdated);
   const api = client.resource(ingressclasses);
   const own = classes.find(({ metadata }) => metadata.name === CLASS_NAME);
@@ -35,6 +36,6 @@ async function takeStep(client: Client, record: ConfigMap, step: HandOverStep): 
   const only = ({ metadata: { uid } }: ConfigMap | IngressClass) => ({ preconditions: { uid } });
   if (step.type === 'record') await records.update({ ...record, data: encodeHandOver(step.handOver) });
   else if (step.type === 'create') await classes.create('', step.ingressClass);
-  else if (step.type === 'delete') await classes.delete('', CLASS_NAME, only(step.ingressClass));
+  else if (step.type === 'delete') await classes.delete('', step.ingressClass.metadata.name, only(step.ingressClass));
   else await records.delete(HAND_OVER.namespace, HAND_OVER.name, only(record));
 }
