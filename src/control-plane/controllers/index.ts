@@ -61,6 +61,7 @@ import { startTaintEvictionController } from './tainteviction/taint-eviction-con
 import { startTokenCleanerController } from './tokencleaner/token-cleaner-controller.ts';
 import { startTtlController } from './ttl/ttl-controller.ts';
 import { startValidatingAdmissionPolicyStatusController } from './validatingadmissionpolicystatus/validating-admission-policy-status-controller.ts';
+import { startVeleroController } from './velero/activation.ts';
 import { startVolumeExpandController } from './volumeexpand/volume-expand-controller.ts';
 
 export type { ControllerContext, ControllerHandle } from './shared/context.ts';
@@ -112,6 +113,7 @@ export const controllers: readonly ControllerDescriptor[] = [
   { name: 'sized-volume-capacity-controller', start: startSizedCapacityController },
   { name: 'k3s-storage-class-controller', start: startK3sClassController },
   { name: 'simulated-storage-controller', start: startSimulatedStorageController },
+  { name: 'velero-missing-data-controller', start: startVeleroController },
   { name: 'persistentvolumeclaim-protection-controller', start: startPvcProtectionController },
   // Part of the previous controller in Kubernetes.
   {

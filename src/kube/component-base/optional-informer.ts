@@ -5,8 +5,10 @@ import type { Client } from '../client/client.ts';
 import { Informer, type ResourceEventHandler } from '../client/informer.ts';
 import type { AddonContext } from './addon.ts';
 
+type Context = Pick<AddonContext, 'client' | 'informers' | 'clock' | 'log'>;
+
 /** Metadata only: the schemas of Gateway API take a megabyte. */
-export const crdInformer = ({ informers }: AddonContext): Informer<KubeObject> =>
+export const crdInformer = ({ informers }: Context): Informer<KubeObject> =>
   informers.informer(customresourcedefinitions, { metadataOnly: true });
 
 export const onAnyChange = <T>(notify: (object: T) => void): ResourceEventHandler<T> => ({
@@ -28,7 +30,7 @@ export class OptionalInformer<T extends KubeObject> {
   #settled: Promise<unknown> = Promise.resolve();
 
   /** `onInstalled` is called when the CRD appears or goes. */
-  constructor(context: AddonContext, type: ResourceType<T>, handler: ResourceEventHandler<T>, onInstalled: () => void) {
+  constructor(context: Context, type: ResourceType<T>, handler: ResourceEventHandler<T>, onInstalled: () => void) {
     const crds = crdInformer(context);
     const follow = ({ metadata }: KubeObject) => {
       if (metadata.name !== groupResourceName(type)) return;
@@ -63,7 +65,7 @@ export class OptionalInformer<T extends KubeObject> {
     this.#stopInformer();
   }
 
-  #start({ client, clock, log }: AddonContext, type: ResourceType<T>, handler: ResourceEventHandler<T>): void {
+  #start({ client, clock, log }: Context, type: ResourceType<T>, handler: ResourceEventHandler<T>): void {
     const { promise, resolve } = Promise.withResolvers<unknown>();
     // A starting server may answer 404 too, and an empty list would then remove every route.
     const onSyncError = async (error: unknown) => {

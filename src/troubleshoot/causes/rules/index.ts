@@ -44,6 +44,7 @@ import { apiServiceCauses, genericCauses } from './other-kinds.ts';
 import { claimsOf, podCauses } from './pod.ts';
 import { serviceCauses } from './service.ts';
 import { specCauses } from './spec.ts';
+import { veleroCauses } from './velero.ts';
 import { webhookCauses } from './webhook.ts';
 import { deploymentCauses, podSetCauses } from './workload.ts';
 
@@ -61,7 +62,10 @@ const usersOf = ({ metadata }: PersistentVolumeClaim, cluster: Cluster) =>
 const RULES = [
   rule(nodes, nodeCauses),
   rule(pods, podCauses),
-  rule(deployments, deploymentCauses),
+  rule(deployments, (deployment, cluster) => [
+    ...deploymentCauses(deployment, cluster),
+    ...veleroCauses(deployment, cluster),
+  ]),
   ...[replicasets, replicationcontrollers, statefulsets, daemonsets].map((type: ResourceType) =>
     rule(type, podSetCauses),
   ),

@@ -1,0 +1,47 @@
+import { expect, onTestFinished, test } from 'vitest';
+import { customresourcedefinitions } from '../../../kube/api/apiextensions/v1.gen.ts';
+import { podVolumeBackups, veleroBackups } from '../../../kube/api/contracts/velero.ts';
+import { events, persistentvolumeclaims, persistentvolumes } from '../../../kube/api/core/v1.gen.ts';
+import { PROVISIONER } from '../../../kube/api/helpers/local-path-orders.ts';
+import { startCluster } from '../../../testing/cluster/index.ts';
+
+test('a backup that completes without the data of a claim gets a warning, and so does the claim', async () => {
+  const cluster = await startCluster();
+  onTestFinished(() => cluster.stop());
+  const { client } = cluster;
+  const namespace = await cluster.createNamespace();
+  const schema = { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } };
+  for (const { group, version, resource, kind } of [podVolumeBackups, veleroBackups]) {
+    const versions = [{ name: version, served: true, storage: true, schema }];
+    const spec = { group, scope: 'Namespaced', names: { plural: resource, kind }, versions } as const;
+    await client.resource(customresourcedefinitions).create('', { metadata: { name: `${resource}.${group}` }, spec });
+  }
+  const [accessModes, size] = [['ReadWriteOnce'] as const, { storage: '1Gi' }];
+  const createClaim = async (name: string) => {
+    await client.resource(persistentvolumes).create('', {
+      metadata: { name, annotations: { 'pv.kubernetes.io/provisioned-by': PROVISIONER } },
+      spec: { accessModes, capacity: size, hostPath: { path: `/${name}` } },
+    });
+    const spec = { accessModes, resources: { requests: size }, volumeName: name };
+    return client.resource(persistentvolumeclaims).create(namespace, { metadata: { name }, spec });
+  };
+  const [saved] = [await createClaim('saved'), await createClaim('skipped')];
+  const backups = client.resource(veleroBackups);
+  const { metadata } = await cluster.waitFor(() =>
+    backups.create(namespace, { metadata: { name: 'nightly' } }).catch(() => undefined),
+  );
+  const labels = { 'velero.io/backup-uid': metadata.uid, 'velero.io/pvc-uid': saved.metadata.uid };
+  await client.resource(podVolumeBackups).create(namespace, { metadata: { name: 'files', labels } });
+  const now = new Date().toISOString();
+  const body = { spec: {}, status: { phase: 'Completed', startTimestamp: now, completionTimestamp: now } };
+  await backups.patch(namespace, 'nightly', { type: 'merge', body });
+
+  const warnings = async () => {
+    const { items } = await client.resource(events).list(namespace, { fieldSelector: 'reason=BackupLacksData' });
+    return Object.fromEntries(items.map(({ involvedObject, message }) => [involvedObject.name, message]));
+  };
+  await expect.poll(warnings).toEqual({
+    nightly: expect.stringContaining(`Claims: ${namespace}/skipped. Install Velero with --use-node-agent`),
+    skipped: expect.stringContaining("Velero's backup nightly"),
+  });
+});

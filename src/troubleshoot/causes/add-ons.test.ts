@@ -1,0 +1,157 @@
+import { describe, expect, test } from 'vitest';
+import type { KubeObject } from '../../kube/api/machinery/resource.ts';
+import { app, at, containerIn, diagnoseObjects, object, READY, warning } from './collect/fixtures.testing.ts';
+
+const problemsOf = (objects: readonly KubeObject[]) => diagnoseObjects(objects).problems;
+const reasonsOf = (objects: readonly KubeObject[]) => problemsOf(objects).map(({ reason }) => reason);
+
+describe('Multus', () => {
+  const pod = (status: object, annotations: object = {}) =>
+    object(
+      'v1',
+      'Pod',
+      'web',
+      { spec: { nodeName: 'one', containers: [{ name: 'main' }] }, status },
+      { annotations: { 'k8s.v1.cni.cncf.io/networks': 'lan', ...annotations } },
+    );
+  const failing = (message: string) => [
+    pod({ phase: 'Pending' }),
+    warning('Pod/web', 'FailedCreatePodSandBox', message),
+  ];
+  const multus = (status: object) =>
+    app(status, {
+      name: 'multus',
+      container: { image: 'multus-cni' },
+      spec: { volumes: [{ name: 'cni', hostPath: { path: '/etc/cni/net.d' } }] },
+    });
+  const [waiting, unreachable] = [failing('waiting for Multus'), failing('plugin type="multus-shim" failed (add)')];
+
+  test.each([
+    ['has no configuration', [...waiting, ...multus(READY)], ['WaitingForMultus']],
+    [
+      'cannot start',
+      [...waiting, ...multus(containerIn({ waiting: { reason: 'InvalidImageName' } }))],
+      ['InvalidImageName'],
+    ],
+    ['has left its configuration', unreachable, ['MultusLeftOver']],
+    ['runs and fails', [...unreachable, ...multus(READY)], ['SandboxFailed']],
+    ['has not connected a running pod', [pod(READY)], ['NetworksNotAttached']],
+    ['has connected it', [pod(READY, { 'k8s.v1.cni.cncf.io/network-status': '[]' })], []],
+  ])('%s', (_, objects, reasons) => expect(reasonsOf(objects)).toEqual(reasons));
+});
+
+describe('Velero', () => {
+  const time = (seconds: number) => new Date(at(seconds)).toISOString();
+  const velero = app(READY, { name: 'velero', container: { command: ['/velero'], args: ['server'] } });
+  const own = { 'pv.kubernetes.io/provisioned-by': 'skiff.dev/local-path' };
+  const volume = (metadata: object = {}, spec: object = { local: { path: '/data' } }) =>
+    object('v1', 'PersistentVolume', 'pv', { spec, status: { phase: 'Bound' } }, { annotations: own, ...metadata });
+  const claim = (labels: object = {}, spec: object = {}) =>
+    object(
+      'v1',
+      'PersistentVolumeClaim',
+      'data',
+      { spec: { volumeName: 'pv', ...spec }, status: { phase: 'Bound' } },
+      { labels },
+    );
+  const user = (metadata: object) => {
+    const volumes = [{ name: 'files', persistentVolumeClaim: { claimName: 'data' } }];
+    return object('v1', 'Pod', 'db', { spec: { nodeName: 'one', containers: [], volumes }, status: READY }, metadata);
+  };
+  const run = (kind: string, spec: object, { name = 'first', seconds = 10, status = {}, metadata = {} } = {}) =>
+    object(
+      'velero.io/v1',
+      kind,
+      name,
+      {
+        spec,
+        status: {
+          phase: 'Completed',
+          startTimestamp: time(seconds),
+          completionTimestamp: time(seconds + 5),
+          ...status,
+        },
+      },
+      { creationTimestamp: time(seconds), ...metadata },
+    );
+  const backup = (spec: object = {}, options = {}) => run('Backup', spec, options);
+  const copy = (kind: string, name = 'first') =>
+    object(
+      'velero.io/v1',
+      `PodVolume${kind}`,
+      name,
+      {},
+      {
+        labels: {
+          [`velero.io/${kind.toLowerCase()}-uid`]: `${kind}/${name}`,
+          'velero.io/pvc-uid': 'PersistentVolumeClaim/data',
+        },
+      },
+    );
+  const files = { defaultVolumesToFsBackup: true };
+  const sized = volume({ annotations: {} }, { csi: { driver: 'sized.skiff.dev', volumeHandle: 'pv' } });
+  const snapshots = { status: { csiVolumeSnapshotsAttempted: 1 } };
+  const byLabel = backup({ labelSelector: { matchLabels: { app: 'db' } } });
+  const cluster = (objects: readonly KubeObject[]) => [
+    ...velero,
+    ...objects,
+    ...[volume(), claim()].filter(({ kind }) => !objects.some((one) => one.kind === kind)),
+  ];
+
+  test.each([
+    ['default settings', [backup()]],
+    ['a namespace pattern', [backup({ includedNamespaces: ['s*o?'] })]],
+    ['a selected pod', [byLabel, user({ labels: { app: 'db' } })]],
+    ['no pod to copy files from', [backup({ ...files, snapshotVolumes: false })]],
+    ['snapshots, which the volume does not have', [backup({}, snapshots)]],
+    ['no snapshot of a sized volume', [backup(), sized]],
+    [
+      'only an older backup that has the files',
+      [backup(files), copy('Backup'), backup({}, { name: 'new', seconds: 20 })],
+    ],
+  ])('a backup lacks data with %s', (_, objects) => expect(reasonsOf(cluster(objects))).toEqual(['BackupLacksData']));
+
+  test.each([
+    ['copied files', [backup(files), copy('Backup')]],
+    ['a newer backup that has them', [backup(), backup(files, { name: 'new', seconds: 20 }), copy('Backup', 'new')]],
+    ['a snapshot of a sized volume', [backup({}, snapshots), sized]],
+    ['other namespaces', [backup({ includedNamespaces: ['sh', 'x*'] })]],
+    ['an excluded namespace', [backup({ includedNamespaces: ['*'], excludedNamespaces: ['shop'] })]],
+    ['other kinds', [backup({ includedResources: ['secrets'] })]],
+    ['other labels', [byLabel]],
+    ['volumes turned off', [backup({ snapshotVolumes: false })]],
+    ['an excluded claim', [backup(), claim({ 'velero.io/exclude-from-backup': 'true' })]],
+    [
+      'an excluded volume',
+      [backup(files), user({ annotations: { 'backup.velero.io/backup-volumes-excludes': 'files' } })],
+    ],
+    ['a later volume', [backup(), volume({ creationTimestamp: time(11) })]],
+    ["another provisioner's volume", [backup(), volume({ annotations: {} })]],
+    ['an unfinished backup', [backup({}, { status: { phase: 'InProgress' } })]],
+    ["another cluster's backup", [backup({}, { metadata: { creationTimestamp: time(99) } })]],
+  ])('nothing is reported for %s', (_, objects) => expect(reasonsOf(cluster(objects))).toEqual([]));
+
+  test('the remedy corrects the schedule', () => {
+    const nightly = backup({}, { metadata: { labels: { 'velero.io/schedule-name': 'nightly' } } });
+    expect(problemsOf(cluster([nightly]))).toMatchObject([
+      {
+        severity: 'warning',
+        subject: { kind: 'Backup', name: 'first' },
+        evidence: ['Claims: shop/data'],
+        remedy: {
+          commands: [expect.stringMatching(/patch schedule.velero.io.nightly .*"defaultVolumesToFsBackup":true/)],
+        },
+      },
+    ]);
+  });
+
+  const labels = { 'velero.io/restore-name': 'first' };
+  test.each([
+    ['nothing', [claim(labels)], ['RestoredWithoutData']],
+    ['files', [claim(labels), copy('Restore')], []],
+    ['a snapshot', [claim(labels, { dataSource: { kind: 'VolumeSnapshot', name: 'one' } })], []],
+    ['its retained volume', [claim(labels), volume({ labels })], []],
+  ])('a claim is restored with %s', (_, objects, reasons) => {
+    expect(reasonsOf(cluster([run('Restore', {}), ...objects]))).toEqual(reasons);
+  });
+});

@@ -1,0 +1,110 @@
+import type { Deployment } from '../../../kube/api/apps/v1.gen.ts';
+import {
+  type Claims,
+  judgeBackup,
+  judgeRestore,
+  type MissingData,
+  podVolumeBackups,
+  podVolumeRestores,
+  veleroBackups,
+  veleroRestores,
+} from '../../../kube/api/contracts/velero.ts';
+import {
+  type PersistentVolumeClaim,
+  persistentvolumeclaims,
+  persistentvolumes,
+  pods,
+} from '../../../kube/api/core/v1.gen.ts';
+import { claimNamesOf } from '../../../kube/api/helpers/pod-claim-names.ts';
+import { refOf } from '../../../kube/api/machinery/object-ref.ts';
+import type { KubeObject } from '../../../kube/api/machinery/resource.ts';
+import { listSome } from '../../../lib/list-some.ts';
+import { type Cause, since, timeOf } from '../model/cause.ts';
+import type { Cluster } from '../model/cluster.ts';
+import { type Fix, patch } from '../model/command.ts';
+import { SAFE } from '../model/risk.ts';
+
+/** Only the newest are judged. */
+const MAX_OBJECTS = 100;
+/** Later, the volumes of a restore have new data. */
+const RESTORE_MS = 24 * 3600_000;
+
+const isVelero = ({ spec }: Deployment): boolean =>
+  (spec.template.spec?.containers ?? []).some(
+    ({ command = [], args = [] }) => /(^|\/)velero$/.test(command[0] ?? '') && [...command, ...args].includes('server'),
+  );
+
+/** What Velero's backups and restores lack. Starts from its Deployment, so that other clusters are not asked for its kinds. */
+export function veleroCauses(deployment: Deployment, cluster: Cluster): Cause[] {
+  if (!isVelero(deployment)) return [];
+  const { namespace } = deployment.metadata;
+  const [backups, restores, saved, restored] = [veleroBackups, veleroRestores, podVolumeBackups, podVolumeRestores].map(
+    (type) => cluster.list(type, namespace),
+  );
+  const claims = claimsIn(cluster);
+  if (!claims) return [];
+  return [
+    ...(backups && saved ? backupCauses(backups, saved, claims) : []),
+    ...newest(restored ? (restores ?? []) : []).flatMap((restore) => {
+      const isRecent = cluster.now < since(restore.metadata.creationTimestamp, RESTORE_MS);
+      const missing = isRecent ? judgeRestore(restore, restored ?? [], claims) : undefined;
+      return missing?.claims.length ? [causeOf(restore, missing, { text: missing.remedy })] : [];
+    }),
+  ];
+}
+
+const newest = (objects: readonly KubeObject[]): KubeObject[] =>
+  objects
+    .toSorted((a, b) => timeOf(b.metadata.creationTimestamp) - timeOf(a.metadata.creationTimestamp))
+    .slice(0, MAX_OBJECTS);
+
+const keyOf = (namespace: string | undefined, name: string) => `${namespace}/${name}`;
+
+function claimsIn(cluster: Cluster): Claims | undefined {
+  const [all, volumes, allPods] = [
+    cluster.list(persistentvolumeclaims),
+    cluster.list(persistentvolumes),
+    cluster.list(pods),
+  ];
+  if (!all || !volumes || !allPods) return undefined;
+  const uses = Map.groupBy(
+    allPods.flatMap((pod) => claimNamesOf(pod).map((name) => ({ pod, key: keyOf(pod.metadata.namespace, name) }))),
+    ({ key }) => key,
+  );
+  return {
+    all,
+    volumeOf: ({ spec }) => cluster.get(persistentvolumes, '', spec.volumeName ?? ''),
+    usersOf: ({ metadata }) => uses.get(keyOf(metadata.namespace, metadata.name))?.map(({ pod }) => pod) ?? [],
+  };
+}
+
+/** A claim counts for the newest backup that covers it, which is the one that a restore takes. */
+function backupCauses(backups: readonly KubeObject[], copies: readonly KubeObject[], claims: Claims): Cause[] {
+  const open = new Set<PersistentVolumeClaim>(claims.all);
+  return newest(backups).flatMap((backup) => {
+    const judged = judgeBackup(backup, copies, { ...claims, all: [...open] });
+    for (const claim of judged?.covered ?? []) open.delete(claim);
+    if (!judged?.claims.length) return [];
+    const schedule = backup.metadata.labels?.['velero.io/schedule-name'];
+    const change = { spec: { template: { defaultVolumesToFsBackup: true } } };
+    const fix: Fix =
+      schedule && !judged.copiesFiles
+        ? {
+            text: `${judged.remedy} With the node agent installed, this command corrects the schedule.`,
+            commands: [patch({ ...refOf(backup), kind: 'Schedule', name: schedule }, change, 'merge')],
+            risk: SAFE,
+          }
+        : { text: judged.remedy };
+    return [causeOf(backup, judged, fix)];
+  });
+}
+
+const causeOf = (object: KubeObject, { reason, cause, claims }: MissingData, fix: Fix): Cause => ({
+  reason,
+  layer: 'applications',
+  severity: 'warning',
+  subject: refOf(object),
+  cause,
+  evidence: [`Claims: ${listSome(claims.map(({ metadata }) => keyOf(metadata.namespace, metadata.name)))}`],
+  fix,
+});
