@@ -24,6 +24,11 @@ describe('Multus', () => {
       container: { image: 'multus-cni' },
       spec: { volumes: [{ name: 'cni', hostPath: { path: '/etc/cni/net.d' } }] },
     });
+  const replicas = app(READY, { replicas: 2 }).map((one) => {
+    const status = one.metadata.name === 'web-0' && { 'k8s.v1.cni.cncf.io/network-status': '[]' };
+    const annotations = { 'k8s.v1.cni.cncf.io/networks': 'lan', ...status };
+    return { ...one, metadata: { ...one.metadata, annotations } };
+  });
   const [waiting, unreachable] = [failing('waiting for Multus'), failing('plugin type="multus-shim" failed (add)')];
 
   test.each([
@@ -36,6 +41,7 @@ describe('Multus', () => {
     ['has left its configuration', unreachable, ['MultusLeftOver']],
     ['runs and fails', [...unreachable, ...multus(READY)], ['SandboxFailed']],
     ['has not connected a running pod', [pod(READY)], ['NetworksNotAttached']],
+    ['has connected one of two replicas', replicas, ['NetworksNotAttached']],
     ['has connected it', [pod(READY, { 'k8s.v1.cni.cncf.io/network-status': '[]' })], []],
   ])('%s', (_, objects, reasons) => expect(reasonsOf(objects)).toEqual(reasons));
 });
@@ -130,6 +136,12 @@ describe('Velero', () => {
     ['an unfinished backup', [backup({}, { status: { phase: 'InProgress' } })]],
     ["another cluster's backup", [backup({}, { metadata: { creationTimestamp: time(99) } })]],
   ])('nothing is reported for %s', (_, objects) => expect(reasonsOf(cluster(objects))).toEqual([]));
+
+  test('a question about an older backup judges that one', () => {
+    const objects = cluster([backup(), backup(files, { name: 'new', seconds: 20 }), copy('Backup', 'new')]);
+    const { problems } = diagnoseObjects(objects, { question: { object: backup() } });
+    expect(problems).toMatchObject([{ reason: 'BackupLacksData' }]);
+  });
 
   test('the remedy corrects the schedule', () => {
     const nightly = backup({}, { metadata: { labels: { 'velero.io/schedule-name': 'nightly' } } });

@@ -1,3 +1,4 @@
+import type { MissingData } from '../../../kube/api/contracts/velero.ts';
 import type { Client } from '../../../kube/client/client.ts';
 import type { CheckResult } from '../../../lib/check-result.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
@@ -6,6 +7,8 @@ import { plural } from '../model/text.ts';
 import { diagnoseCluster } from './collect.ts';
 
 const name = 'workloads';
+/** Warnings, but without a symptom until it is too late. */
+const LOSES_DATA: readonly string[] = ['BackupLacksData', 'RestoredWithoutData'] satisfies MissingData['reason'][];
 
 /** Only ever a warning: a broken application is no fault of the cluster. It reads no logs and contacts no pod. */
 export async function checkWorkloads(client: Client, explainCommand: string, now: number): Promise<CheckResult> {
@@ -19,7 +22,7 @@ export async function checkWorkloads(client: Client, explainCommand: string, now
     );
     if (!healthy && problems.every(({ severity }) => severity !== 'error'))
       return { name, healthy: true, message: `not checked: ${gaps.join(' ')}`, warning };
-    const errors = problems.filter(({ severity, subject }) => severity === 'error' && subject.kind !== 'Node');
+    const errors = problems.filter(({ severity, reason, subject }) => (severity === 'error' || LOSES_DATA.includes(reason)) && subject.kind !== 'Node');
     if (errors.length === 0)
       return {
         name,

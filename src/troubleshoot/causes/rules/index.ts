@@ -44,7 +44,7 @@ import { apiServiceCauses, genericCauses } from './other-kinds.ts';
 import { claimsOf, podCauses } from './pod.ts';
 import { serviceCauses } from './service.ts';
 import { specCauses } from './spec.ts';
-import { veleroCauses } from './velero.ts';
+import { veleroCauses, veleroObjectCauses } from './velero.ts';
 import { webhookCauses } from './webhook.ts';
 import { deploymentCauses, podSetCauses } from './workload.ts';
 
@@ -101,7 +101,7 @@ export const causesByKind: Rule = (object, cluster) => {
   const causes = own?.group === groupOf(object.apiVersion) ? own.causes : genericCauses;
   if (!object.metadata.deletionTimestamp) {
     const seen = causes(object, cluster);
-    return [...seen, ...specCauses(object, seen, cluster)];
+    return [...seen, ...specCauses(object, seen, cluster), ...veleroObjectCauses(object, cluster)];
   }
   // What is being deleted may be broken in any way, but must go.
   return [

@@ -65,7 +65,7 @@ export function unattachedCauses(pod: Pod, cluster: Cluster): Cause[] {
       layer: 'containers',
       severity: 'warning',
       subject: refOf(cluster.workloadOf(pod)),
-      cause: `Pod ${pod.metadata.name} asks for networks of Multus, but started without it and has only the pod network.`,
+      cause: 'A pod asks for networks of Multus, but started without it and has only the pod network.',
       evidence: [`The pod lacks the annotation ${NETWORK_STATUS_ANNOTATION}.`],
       fix: { text: 'Install Multus if it is missing, and then replace the pod.' },
       after: since(pod.metadata.creationTimestamp, SETTLE_MS),

@@ -49,7 +49,7 @@ export function podCauses(pod: Pod, cluster: Cluster): readonly Cause[] {
   const owner = controllerOf(pod)?.uid ?? metadata.uid;
   const statuses = statusesOf(pod);
   const restarting = statuses.some((one) => isFlapping(one, cluster.now)) && hasBeenKilled(pod, cluster);
-  if (isPodReady(pod) && !restarting) return cluster.share(`ready ${owner}`, () => readyCauses(pod, cluster));
+  if (isPodReady(pod) && !restarting) return [...cluster.share(`ready ${owner}`, () => readyCauses(pod, cluster)), ...unattachedCauses(pod, cluster)];
   if (isSuperseded(pod, cluster)) return [];
   // Replicas that look alike are analysed once. Age counts, because a young pod is only starting.
   const states = statuses.map(({ state, ready, restartCount }) => [
@@ -144,7 +144,6 @@ function readyCauses(pod: Pod, cluster: Cluster): readonly Cause[] {
   const causes = [
     ...referenceCauses(pod, cluster, true),
     ...quiet,
-    ...unattachedCauses(pod, cluster),
     ...(isIsolated ? apiServerBlocked(pod, cluster) : []),
     ...(dns
       ? [{ ...dns, after, ...(!(cluster.isForecast && lacksAnyDns(pod, cluster)) && { severity: 'warning' as const }) }]

@@ -16,7 +16,7 @@ import {
   pods,
 } from '../../../kube/api/core/v1.gen.ts';
 import { claimNamesOf } from '../../../kube/api/helpers/pod-claim-names.ts';
-import { refOf } from '../../../kube/api/machinery/object-ref.ts';
+import { groupOf, refOf } from '../../../kube/api/machinery/object-ref.ts';
 import type { KubeObject } from '../../../kube/api/machinery/resource.ts';
 import { listSome } from '../../../lib/list-some.ts';
 import { type Cause, since, timeOf } from '../model/cause.ts';
@@ -35,23 +35,36 @@ const isVelero = ({ spec }: Deployment): boolean =>
   );
 
 /** What Velero's backups and restores lack. Starts from its Deployment, so that other clusters are not asked for its kinds. */
-export function veleroCauses(deployment: Deployment, cluster: Cluster): Cause[] {
-  if (!isVelero(deployment)) return [];
-  const { namespace } = deployment.metadata;
+export const veleroCauses = (deployment: Deployment, cluster: Cluster): Cause[] =>
+  isVelero(deployment) ? causesIn(deployment.metadata.namespace, cluster) : [];
+
+/** For a question about one backup or restore, however old. */
+export function veleroObjectCauses(object: KubeObject, cluster: Cluster): Cause[] {
+  const isBackup = object.kind === veleroBackups.kind;
+  if (groupOf(object.apiVersion) !== veleroBackups.group || !(isBackup || object.kind === veleroRestores.kind)) return [];
+  const copies = cluster.list(isBackup ? podVolumeBackups : podVolumeRestores, object.metadata.namespace);
+  const claims = claimsIn(cluster);
+  return copies && claims ? (isBackup ? backupCauses : restoreCauses)([object], copies, claims) : [];
+}
+
+function causesIn(namespace: string | undefined, cluster: Cluster): Cause[] {
   const [backups, restores, saved, restored] = [veleroBackups, veleroRestores, podVolumeBackups, podVolumeRestores].map(
     (type) => cluster.list(type, namespace),
   );
   const claims = claimsIn(cluster);
   if (!claims) return [];
+  const recent = restores?.filter(({ metadata }) => cluster.now < since(metadata.creationTimestamp, RESTORE_MS));
   return [
     ...(backups && saved ? backupCauses(backups, saved, claims) : []),
-    ...newest(restored ? (restores ?? []) : []).flatMap((restore) => {
-      const isRecent = cluster.now < since(restore.metadata.creationTimestamp, RESTORE_MS);
-      const missing = isRecent ? judgeRestore(restore, restored ?? [], claims) : undefined;
-      return missing?.claims.length ? [causeOf(restore, missing, { text: missing.remedy })] : [];
-    }),
+    ...(recent && restored ? restoreCauses(recent, restored, claims) : []),
   ];
 }
+
+const restoreCauses = (restores: readonly KubeObject[], copies: readonly KubeObject[], claims: Claims): Cause[] =>
+  newest(restores).flatMap((restore) => {
+    const missing = judgeRestore(restore, copies, claims);
+    return missing?.claims.length ? [causeOf(restore, missing, { text: missing.remedy })] : [];
+  });
 
 const newest = (objects: readonly KubeObject[]): KubeObject[] =>
   objects
