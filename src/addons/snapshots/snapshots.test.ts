@@ -7,7 +7,7 @@ import {
   volumesnapshotcontents,
   volumesnapshots,
 } from '../../kube/api/contracts/volume-snapshots.ts';
-import { events, persistentvolumeclaims, pods } from '../../kube/api/core/v1.gen.ts';
+import { events, nodes, persistentvolumeclaims, pods } from '../../kube/api/core/v1.gen.ts';
 import { SIZED_DRIVER } from '../../kube/api/helpers/sized-volumes.ts';
 import { unlessNotFound } from '../../kube/api/machinery/errors.ts';
 import type { ResourceType } from '../../kube/api/machinery/resource.ts';
@@ -145,6 +145,23 @@ test('a snapshot that cannot be taken keeps its deleted claim, with an event, un
   await phaseOf('held').toBe('Bound');
   await client.resource(volumesnapshots).delete('default', 'stuck');
   await claimIsGone('held');
+});
+
+test("a claim says that its snapshot is on another cluster's node, as after a restore by Velero", async () => {
+  const { metadata } = await snapshot('original', { persistentVolumeClaimName: 'data' });
+  await statusOf('original').toMatchObject({ readyToUse: true });
+  const contents = client.resource(volumesnapshotcontents);
+  const { spec, status } = await contents.get('', `snapcontent-${metadata.uid}`);
+  const [node] = (await client.resource(nodes).list('')).items;
+  const source = { snapshotHandle: status?.snapshotHandle?.replace(node?.metadata.name ?? '', 'gone') };
+  const volumeSnapshotRef = { namespace: 'default', name: 'imported' };
+  const imported = { ...spec, source, volumeSnapshotRef, deletionPolicy: 'Retain' } as const;
+  await contents.create('', { apiVersion, kind: 'VolumeSnapshotContent', metadata: { name: 'imported' }, spec: imported });
+  await snapshot('imported', { volumeSnapshotContentName: 'imported' });
+  await claim('from-elsewhere', 'imported');
+  await expect
+    .poll(async () => (await client.resource(events).list('default')).items.map(({ message }) => message))
+    .toContainEqual(expect.stringContaining('"imported" is not ready: node "gone" does not exist'));
 });
 
 test('a missing claim is reported in the status', async () => {

@@ -157,6 +157,19 @@ describe('Velero', () => {
     ]);
   });
 
+  test('a claim that waits for its snapshot is not told to change its class', () => {
+    const classOf = (name: string, annotations: object = {}) =>
+      object('storage.k8s.io/v1', 'StorageClass', name, { provisioner: `${name}.skiff.dev` }, { annotations });
+    const spec = { storageClassName: 'sized', dataSource: { kind: 'VolumeSnapshot', name: 'one' } };
+    const problems = problemsOf([
+      classOf('sized'),
+      classOf('standard', { 'storageclass.kubernetes.io/is-default-class': 'true' }),
+      object('v1', 'PersistentVolumeClaim', 'data', { spec }),
+      warning('PersistentVolumeClaim/data', 'ProvisioningFailed', 'VolumeSnapshot "one" is not ready'),
+    ]);
+    expect(problems).toMatchObject([{ reason: 'ProvisioningFailed', remedy: { commands: [] } }]);
+  });
+
   const labels = { 'velero.io/restore-name': 'first' };
   test.each([
     ['nothing', [claim(labels)], ['RestoredWithoutData']],

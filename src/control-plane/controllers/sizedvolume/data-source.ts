@@ -68,7 +68,9 @@ async function findSnapshot(client: Client, namespace: string, name: string): Pr
   if (!snapshot) return 'does not exist';
   const bound = snapshot.status?.boundVolumeSnapshotContentName;
   const content = bound && (await client.resource(volumesnapshotcontents).get('', bound).catch(unlessNotFound));
-  if (!content || !isContentOf(content, snapshot) || !content.status?.readyToUse) return 'is not ready yet';
+  if (!content || !isContentOf(content, snapshot)) return 'is not ready yet';
+  if (!content.status?.readyToUse)
+    return content.status?.error?.message ? `is not ready: ${content.status.error.message}` : 'is not ready yet';
   const { image, node } = snapshotImageOf(content) ?? {};
   if (image === undefined || node === undefined) return FOREIGN;
   const hold = holdOf(content);

@@ -87,7 +87,8 @@ export function claimCauses(claim: PersistentVolumeClaim, users: () => readonly 
   const own = classes?.find(({ metadata }) => metadata.name === className);
   const fallback =
     classes && (defaultClass(classes) ?? classes.find(({ provisioner }) => provisioner !== NO_PROVISIONER));
-  const other = fallback !== own ? fallback?.metadata.name : undefined;
+  // Another class cannot read the snapshot or claim that this one is filled from.
+  const other = fallback !== own && !(own && claim.spec.dataSource) ? fallback?.metadata.name : undefined;
   const useOther = (text: string): Fix =>
     other
       ? replace(
