@@ -156,7 +156,12 @@ test("a claim says that its snapshot is on another cluster's node, as after a re
   const source = { snapshotHandle: status?.snapshotHandle?.replace(node?.metadata.name ?? '', 'gone') };
   const volumeSnapshotRef = { namespace: 'default', name: 'imported' };
   const imported = { ...spec, source, volumeSnapshotRef, deletionPolicy: 'Retain' } as const;
-  await contents.create('', { apiVersion, kind: 'VolumeSnapshotContent', metadata: { name: 'imported' }, spec: imported });
+  await contents.create('', {
+    apiVersion,
+    kind: 'VolumeSnapshotContent',
+    metadata: { name: 'imported' },
+    spec: imported,
+  });
   await snapshot('imported', { volumeSnapshotContentName: 'imported' });
   await claim('from-elsewhere', 'imported');
   await expect

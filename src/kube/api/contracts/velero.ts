@@ -2,11 +2,10 @@
 import * as v from 'valibot';
 import type { PersistentVolume, PersistentVolumeClaim, Pod } from '../core/v1.gen.ts';
 import { isLocalPathVolume } from '../helpers/local-path-orders.ts';
+import { selects } from '../helpers/matches-labels.ts';
 import { claimNameOf } from '../helpers/pod-claim-names.ts';
 import { sizedHandleOf } from '../helpers/sized-volumes.ts';
-import { labelSelector, type Selector, selectEverything } from '../machinery/labels.ts';
 import type { KubeObject, ResourceType } from '../machinery/resource.ts';
-import type { LabelSelector } from '../meta/v1.gen.ts';
 
 const veleroKind = (kind: string): ResourceType => ({
   group: 'velero.io',
@@ -102,8 +101,8 @@ export function judgeBackup(backup: KubeObject, copies: readonly KubeObject[], c
   const isImported = Date.parse(backup.metadata.creationTimestamp) > Date.parse(status.completionTimestamp);
   const hasClaims = passes(spec.includedResources, spec.excludedResources, namesClaims) && passes(spec.includedNamespaceScopedResources, spec.excludedNamespaceScopedResources, namesClaims);
   if (isImported || !hasClaims || spec.resourcePolicy || (spec.snapshotVolumes === false && !copiesFiles)) return undefined;
-  const selectors = selectorsOf(spec.labelSelector ? [spec.labelSelector] : spec.orLabelSelectors);
-  const isSelected = ({ metadata }: KubeObject) => selectors.some((one) => one.matches(metadata.labels ?? {}));
+  const selectors = spec.labelSelector ? [spec.labelSelector] : spec.orLabelSelectors;
+  const isSelected = ({ metadata }: KubeObject) => selectors.length === 0 || selectors.some((one) => selects(one, metadata.labels));
   const covered = claims.all.filter((claim) => {
     const { namespace = '' } = claim.metadata;
     const volume = claims.volumeOf(claim);
@@ -127,15 +126,6 @@ export function judgeBackup(backup: KubeObject, copies: readonly KubeObject[], c
       ? "Velero copies files only from volumes that a running pod mounts, on a node that has Velero's node agent. Install that with --use-node-agent, keep a pod running, and back up again."
       : 'Install Velero with --use-node-agent and --default-volumes-to-fs-backup, and back up again. If you want no volume data, back up with --snapshot-volumes=false.',
   };
-}
-
-function selectorsOf(given: readonly LabelSelector[]): Selector[] {
-  try {
-    return given.length > 0 ? given.map(labelSelector) : [selectEverything];
-  } catch {
-    // Velero fails such a backup itself.
-    return [];
-  }
 }
 
 /** The claims that a finished restore has created with neither files, a snapshot nor their old volume. `copies` are PodVolumeRestores. */

@@ -22,7 +22,10 @@ export async function checkWorkloads(client: Client, explainCommand: string, now
     );
     if (!healthy && problems.every(({ severity }) => severity !== 'error'))
       return { name, healthy: true, message: `not checked: ${gaps.join(' ')}`, warning };
-    const errors = problems.filter(({ severity, reason, subject }) => (severity === 'error' || LOSES_DATA.includes(reason)) && subject.kind !== 'Node');
+    const errors = problems.filter(
+      ({ severity, reason, subject }) =>
+        (severity === 'error' || LOSES_DATA.includes(reason)) && subject.kind !== 'Node',
+    );
     if (errors.length === 0)
       return {
         name,

@@ -1,20 +1,12 @@
 // Label selectors, and how to find those that match a pod without a pass over all of them.
 import type { Service } from '../../../kube/api/core/v1.gen.ts';
+import { hasLabels, selects } from '../../../kube/api/helpers/matches-labels.ts';
 import type { LabelSelector } from '../../../kube/api/meta/v1.gen.ts';
 import type { NetworkPolicy } from '../../../kube/api/networking/v1.gen.ts';
 import { getOrCreate } from '../../../lib/collections/get-or-create.ts';
 import type { Labels } from './text.ts';
 
-export const hasLabels = (actual: Labels | undefined, wanted: Labels): boolean =>
-  Object.entries(wanted).every(([key, value]) => actual?.[key] === value);
-
-export const selects = ({ matchLabels = {}, matchExpressions = [] }: LabelSelector, labels: Labels = {}): boolean =>
-  hasLabels(labels, matchLabels) &&
-  matchExpressions.every(({ key, operator, values }) =>
-    /Exist/.test(operator)
-      ? Object.hasOwn(labels, key) === (operator === 'Exists')
-      : (Object.hasOwn(labels, key) && !!values?.includes(labels[key] ?? '')) === (operator === 'In'),
-  );
+export { hasLabels, selects };
 
 export const labelKeys = (labels: Labels = {}): string[] => Object.entries(labels).map((label) => label.join('='));
 

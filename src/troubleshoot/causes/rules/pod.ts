@@ -49,7 +49,8 @@ export function podCauses(pod: Pod, cluster: Cluster): readonly Cause[] {
   const owner = controllerOf(pod)?.uid ?? metadata.uid;
   const statuses = statusesOf(pod);
   const restarting = statuses.some((one) => isFlapping(one, cluster.now)) && hasBeenKilled(pod, cluster);
-  if (isPodReady(pod) && !restarting) return [...cluster.share(`ready ${owner}`, () => readyCauses(pod, cluster)), ...unattachedCauses(pod, cluster)];
+  if (isPodReady(pod) && !restarting)
+    return [...cluster.share(`ready ${owner}`, () => readyCauses(pod, cluster)), ...unattachedCauses(pod, cluster)];
   if (isSuperseded(pod, cluster)) return [];
   // Replicas that look alike are analysed once. Age counts, because a young pod is only starting.
   const states = statuses.map(({ state, ready, restartCount }) => [

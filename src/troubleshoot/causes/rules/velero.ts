@@ -41,7 +41,8 @@ export const veleroCauses = (deployment: Deployment, cluster: Cluster): Cause[] 
 /** For a question about one backup or restore, however old. */
 export function veleroObjectCauses(object: KubeObject, cluster: Cluster): Cause[] {
   const isBackup = object.kind === veleroBackups.kind;
-  if (groupOf(object.apiVersion) !== veleroBackups.group || !(isBackup || object.kind === veleroRestores.kind)) return [];
+  if (groupOf(object.apiVersion) !== veleroBackups.group || !(isBackup || object.kind === veleroRestores.kind))
+    return [];
   const copies = cluster.list(isBackup ? podVolumeBackups : podVolumeRestores, object.metadata.namespace);
   const claims = claimsIn(cluster);
   return copies && claims ? (isBackup ? backupCauses : restoreCauses)([object], copies, claims) : [];
