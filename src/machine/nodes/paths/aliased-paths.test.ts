@@ -27,7 +27,9 @@ it.each([
 });
 
 it('shows an alias in a volume above it, also through a subPath', async () => {
-  expect(paths.companions('/data', false)).toEqual([{ hostPath: '/srv/keys', containerPath: 'keys', readOnly: true }]);
-  expect(paths.companions('/', true)).toEqual([]);
+  expect(paths.companions('/data', { containerPath: '/data', readonly: false })).toEqual([
+    { hostPath: '/srv/keys', containerPath: 'keys', readOnly: true },
+  ]);
+  expect(paths.companions('/', { containerPath: '/', readonly: true })).toEqual([]);
   expect(await paths.locateSubPath('/data', 'keys/a')).toEqual({ root: '/srv/keys', rest: 'a' });
 });

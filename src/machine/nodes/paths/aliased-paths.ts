@@ -24,12 +24,12 @@ export function withAliases(inner: NodePaths, given: readonly HostPathAlias[]): 
       if (!alias || alias === aliasOf(written)) return inner.locateSubPath(onHost(written), subPath);
       return { root: alias.hostPath, rest: relative(alias.nodePath, path) };
     },
-    companions(written, readOnly) {
+    companions(written, mount) {
       const path = normalized(written);
       // Agents that mount all of "/" must not leave mount points on the host.
       const below = aliases.filter(({ nodePath }) => path !== '/' && path !== nodePath && isWithin(path, nodePath));
       return [
-        ...inner.companions(onHost(written), readOnly),
+        ...inner.companions(onHost(written), mount),
         ...below.map((alias) => ({
           hostPath: alias.hostPath,
           containerPath: relative(path, alias.nodePath),

@@ -108,8 +108,8 @@ test('a standard directory is mounted when a pod can first reach it', async () =
 
 test('a volume above a standard directory gets it as a further mount', async () => {
   const { volumes, aliases } = await setUp();
-  const below = (path: string, readOnly: boolean) =>
-    volumes.companions(path, readOnly).map(({ containerPath }) => containerPath);
+  const below = (path: string, readonly: boolean, containerPath = path) =>
+    volumes.companions(path, { readonly, containerPath }).map(({ containerPath }) => containerPath);
   expect([
     below('/var/log', false),
     below('/var', false),
@@ -117,6 +117,10 @@ test('a volume above a standard directory gets it as a further mount', async () 
     below('/', true),
     below('/var/run/netns', false),
   ]).toEqual([['pods', 'containers'], [], ['log/pods', 'log/containers'], [], [aliases['/run/netns']]]);
+  const netns = aliases['/run/netns'];
+  for (const target of ['/host/var/run/netns', '/host/run/netns/'])
+    expect(below('/var/run/netns', false, target)).toEqual([netns, `/host${netns}`]);
+  expect(below('/run/netns', false, '/namespaces')).toEqual([netns]);
   expect(existsSync('/var/log/pods')).toBe(false);
 });
 
@@ -130,9 +134,9 @@ test('an external runtime has no namespace, and needs its mount points on the ho
     (await forRuntime('/var/run')).hostPath,
   ]).toEqual(['', '/run/other.sock', undefined, undefined, '/var/run']);
   expect([
-    volumes.companions('/var', true),
-    volumes.companions('/opt/cni', true),
-    volumes.companions('/var/log', false).length,
+    volumes.companions('/var', { containerPath: '/var', readonly: true }),
+    volumes.companions('/opt/cni', { containerPath: '/opt/cni', readonly: true }),
+    volumes.companions('/var/log', { containerPath: '/var/log', readonly: false }).length,
     existsSync('/var/log/pods'),
   ]).toEqual([[], [], 2, true]);
 });

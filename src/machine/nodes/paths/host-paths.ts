@@ -73,15 +73,20 @@ export class HostPaths implements NodePaths {
     return own ?? privateDirs?.locate(path);
   }
 
-  companions(written: string, readOnly: boolean): CompanionMount[] {
+  companions(written: string, mount: Pick<ContainerMount, 'containerPath' | 'readonly'>): CompanionMount[] {
     const { aliases, namespace, paths } = this.#options;
     const path = normalized(written);
     const netns = path === NETNS_DIR && aliases[path];
-    // A CNI plugin passes the real path of a pod's network namespace on to its daemon.
-    if (netns) return [{ hostPath: netns, containerPath: netns }];
+    if (netns) {
+      // A CNI plugin passes the real path of a pod's network namespace on to its daemon. One that mounts the directory
+      // at /host/var/run/netns, as Istio's does, opens that path below /host.
+      const [, hostRoot = ''] = /^(.*?)(?:\/var)?\/run\/netns$/.exec(resolve('/', mount.containerPath)) ?? [];
+      return [...new Set([netns, hostRoot + netns])].map((containerPath) => ({ hostPath: netns, containerPath }));
+    }
     return NESTED.flatMap((nested) => {
       const own = aliases[nested];
-      const isCovered = dirname(nested) === path || (namespace && readOnly && path !== '/' && isAbove(path, nested));
+      const isCovered =
+        dirname(nested) === path || (namespace && mount.readonly && path !== '/' && isAbove(path, nested));
       if (own === undefined || !isCovered) return [];
       if (!namespace) claimStandardDir(nested, paths.instance);
       return { hostPath: own, containerPath: relative(path, nested) };

@@ -45,7 +45,7 @@ export async function containerMounts(input: ContainerMountsInput): Promise<Cont
   const covered = new Map<string, string[]>();
   for (const { mount, volume, hasSubPath } of own) {
     if (!node || volume.written === undefined || hasSubPath) continue;
-    const companions = node.companions(volume.written, mount.readonly).filter((one) => addCompanion(all, mount, one));
+    const companions = node.companions(volume.written, mount).filter((one) => addCompanion(all, mount, one));
     covered.set(
       mount.containerPath,
       companions.map((one) => one.containerPath),

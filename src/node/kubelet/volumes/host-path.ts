@@ -70,7 +70,7 @@ export interface NodePaths {
     written: string,
     subPath: string,
   ): Promise<{ readonly root: string; readonly rest: string } | undefined>;
-  companions(written: string, readOnly: boolean): readonly CompanionMount[];
+  companions(written: string, mount: Pick<ContainerMount, 'containerPath' | 'readonly'>): readonly CompanionMount[];
   /** What to mount for an entry of a volume, if the agent would not find the node's files in it. */
   entryWithOwnMounts(entry: string): string | undefined;
   /** Turns the agent's path into the runtime's. `covered` are the container paths of its companions. */
