@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { services } from '../../src/kube/api/core/v1.gen.ts';
 import { endpointslices } from '../../src/kube/api/discovery/v1.gen.ts';
 import { realClock } from '../../src/lib/async/clock.ts';
@@ -13,6 +13,7 @@ import { setUpTestRouting } from '../support/pod-network.ts';
 import { FakeCluster, makeService, makeSlice } from '../support/proxy-fixtures.ts';
 
 const reason = whyNoTestNetwork();
+const INGRESS_UID = 65_534;
 
 /** Answers a connection with "NAME CLIENT-ADDRESS", over TCP and UDP. */
 const server = (name: string) => `
@@ -61,6 +62,7 @@ describe.skipIf(reason !== undefined)('nftables rules', () => {
     await setUpTestRouting(node, '192.0.2.10');
     const started = startProxy({
       canRewritePackets: true,
+      ingressUid: INGRESS_UID,
       useEndpointMaps: await supportsNumgenKeys(node),
       readListeners: async () => new Map(),
       informers: cluster.informers,
@@ -358,6 +360,20 @@ describe.skipIf(reason !== undefined)('nftables rules', () => {
 
   test("outbound pod traffic is masqueraded to the node's IP", async () => {
     expect(await ask(pod1, '192.0.2.1', 8080)).toEqual(['outside 192.0.2.10']);
+  });
+
+  test("the ingress proxy keeps its address where a mesh gives the host's connections that of a probe", async () => {
+    const rule = 'meta iif 0 ip daddr 10.244.0.6 snat to 10.244.0.99';
+    await node(
+      'nft',
+      ['-f', '-'],
+      `table ip mesh { chain probes { type nat hook postrouting priority 100; ${rule}; }; }`,
+    );
+    onTestFinished(async () => void (await node('nft', ['delete table ip mesh'])));
+    expect(await ask(node, '10.244.0.6', 8080)).toEqual(['pod2 10.244.0.99']);
+    const asProxy = `process.setuid(${INGRESS_UID}); ${client}`;
+    for (const source of ['10.244.0.1', '192.0.2.10'])
+      expect(await node(process.execPath, ['-e', asProxy, '10.244.0.6', '8080', '1', source])).toBe(`pod2 ${source}\n`);
   });
 
   test('rules follow endpoints', async () => {

@@ -84,6 +84,7 @@ function proxyRules(lacks: NodeInfo['lacks']): string[] {
     clusterCIDRs,
     serviceCIDRs: ['10.96.0.0/12'],
     canRewritePackets: true,
+    ingressUid: 1,
     lacks,
   };
   const nodes: NodeInfo[] = [

@@ -25,6 +25,7 @@ import { cniCacheDirs } from '../../machine/state/data-dir/cni-cache.ts';
 import type { ClusterPaths } from '../../machine/state/data-dir/paths.ts';
 import { isWorkerDir } from '../../machine/state/data-dir/worker-dirs.ts';
 import { readHostState } from '../../node/dataplane/host-state.ts';
+import { ingressUser } from '../../node/dataplane/ingress-user.ts';
 import { lackingNftFeatures, requireKernelFeatures } from '../../node/dataplane/kernel-probe.ts';
 import { startMonitor } from '../../node/dataplane/monitor.ts';
 import { FLOATING_ADDRESS_METRIC, kernelNames, nodeBridgeName } from '../../node/dataplane/names.ts';
@@ -203,6 +204,7 @@ export async function startNodeNetwork(options: NodeNetworkOptions): Promise<Nod
     serviceCIDRs: defaultServiceCIDRs,
     vxlan: externalPodNetwork ? undefined : vxlan,
     canRewritePackets: rewrites,
+    ingressUid: ingressUser()?.uid,
     hostPortsOnNodeIPs: options.hostPortAddresses === 'node',
     localhostPriority: options.localhostPriority,
     forwardedPorts: forwardedPorts(options),

@@ -50,7 +50,7 @@ export const NFT_FEATURES = {
     modules: ['nft_nat', 'nft_chain_nat'],
     use: 'Services and host ports',
     need: 'always',
-    words: ['nat', 'dnat'],
+    words: ['nat', 'dnat', 'snat'],
     probe: nat('output', 'dnat to 192.0.2.1'),
   },
   masquerade: {

@@ -46,6 +46,20 @@ export function baseFragment(family: IPFamily, node: NodeInfo): Fragment {
   chain('filter-forward', [skipNewBridged, ...checks], 'type filter hook forward priority 0;');
   chain('filter-output', checks, 'type filter hook output priority 0;');
   chain('nat-postrouting', ['jump masquerading'], 'type nat hook postrouting priority 100;');
+  // Istio's ambient mesh gives every connection from the host to its pods the source address of a kubelet's probe, which
+  // its policies exempt. The first translation is final, so this one keeps the address of the ingress proxy.
+  if (node.ingressUid !== undefined) {
+    // Neither needs masquerading. The second finds the node's endpoints in any pod network.
+    const paths = [
+      ...(podRange ? [`${ip} saddr ${podRange} ${ip} daddr ${podRange}`] : []),
+      `${ip} daddr . ${ip} daddr @hairpin`,
+    ];
+    chain(
+      'keep-ingress-source',
+      paths.map((path) => `meta skuid ${node.ingressUid} ${path} ct status and dnat == 0 snat to ${ip} saddr`),
+      'type nat hook postrouting priority 99;',
+    );
+  }
 
   chain('firewall-check', [`${dispatchKey} vmap @firewall-ips`]);
   chain('services', [

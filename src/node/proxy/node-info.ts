@@ -25,6 +25,8 @@ export interface NodeInfo extends NodeTopology {
   readonly reservedPorts?: ReadonlyMap<string, string>;
   /** The ports that --forward-port leads to. Workloads get them even if the host listens on the same number. */
   readonly forwardedPorts?: readonly string[];
+  /** The user that the ingress proxy runs as. */
+  readonly ingressUid?: number | undefined;
   /** Enables localhost ports and MSS clamping. */
   readonly canRewritePackets?: boolean;
   /** A host port without a hostIP answers at `nodeIPs` and localhost, not at every local address. */
