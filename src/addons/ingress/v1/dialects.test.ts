@@ -59,6 +59,12 @@ test.each([own, nginx])('an ACME token needs neither a password nor HTTPS, and o
   expect(explain(all, `https://a.test${TOKEN}/..;/admin`)?.rule?.filters).toContain('BasicAuth');
 });
 
+test.each([own, nginx])("an ACME token's path is not rewritten, also without a password (%#)", (make) => {
+  const all = [make('web', { paths: ['/', TOKEN], annotations: { 'rewrite-target': '/app' } })];
+  const isRewritten = (url: string) => explain(all, url)?.rule?.filters?.some((type) => /Rewrite/.test(type)) ?? false;
+  expect([TOKEN, '/'].map(isRewritten)).toEqual([false, true]);
+});
+
 describe('the class for ingress-nginx', () => {
   test('redirects every Ingress of a host with TLS, unless it opts out', () => {
     const all = [
@@ -185,6 +191,14 @@ describe('the class for ingress-nginx', () => {
 });
 
 describe('the class for Traefik', () => {
+  test.each([
+    ['0.0.0.0/0,::/0', []],
+    ['0.0.0.0/0', ['ForeignRestriction']],
+  ])("warns of ingress-nginx's address list %s only if it refuses someone", (list, reasons) => {
+    const solver = traefik('solver', { paths: [TOKEN], annotations: { 'whitelist-source-range': list } });
+    expect(translateManifests([solver]).warnings.map(({ reason }) => reason)).toEqual(reasons);
+  });
+
   test('a prefix may end within a segment, and the longer rule or higher priority wins', () => {
     const all = [traefik('root'), traefik('api', { paths: ['/api', '/dir/', '=/a', '=/longer/exact'] })];
     expect(answers(all, '/apis', '/dir', '/dir/', '/a', '/longer/exact')).toEqual([

@@ -95,7 +95,8 @@ export class EntryList {
     const addPublic = (one: PathMatch, last: readonly Filter[]) =>
       this.#add(hostname, path, withoutLogin(this.#rule(one, backend, last)), { keepsScheme: true });
     // A certificate authority has no password. Only the token's own URL is opened, without a rewrite.
-    if (isChallengePath(path) && (isPublic || (like === 'skiff' && hasLogin(options.filters)))) {
+    const missesSolver = like === 'skiff' && (hasLogin(options.filters) || rewrite.length > 0);
+    if (isChallengePath(path) && (isPublic || missesSolver)) {
       addPublic({ type: 'Exact', value: path }, NONE);
       if (match.type === 'Exact' || isPublic) return;
     } else if (isPublic) {

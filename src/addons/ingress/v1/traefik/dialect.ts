@@ -121,7 +121,7 @@ export function traefikDialect(
 
   // What is left is unknown, or another controller's restriction.
   const read = readAnnotations({ ...ingress, metadata: { ...ingress.metadata, annotations } }, references);
-  if (restricts(read.filters)) {
+  if (restricts(read.filters.filter((one) => !admitsEveryone(one)))) {
     const message = 'The restrictions in the annotations for ingress-nginx apply, although Traefik ignores them.';
     warnings.unshift({ reason: 'ForeignRestriction', message });
   }
@@ -194,3 +194,7 @@ function matchOf(path: string, kind: string, budget: RegexBudget): { match: Path
   };
   return { match, problem: matchProblem({ path: match }) };
 }
+
+/** cert-manager puts such a list on every solver's Ingress. */
+const admitsEveryone = (filter: Filter) =>
+  filter.type === 'AllowSources' && ['0.0.0.0/0', '::/0'].every((all) => filter.cidrs.includes(all));
