@@ -27,9 +27,11 @@ export function describeTraffic({ verdict, paths, warnings }: TrafficExplanation
   ];
 }
 
-function describePath({ source, destination, port, protocol, masqueradedBy, egress, ingress }: PathReport): string[] {
+function describePath(path: PathReport): string[] {
+  const { source, destination, port, protocol, masqueradedBy, tunnelPort, egress, ingress } = path;
   return [
     `${describeHost(source)} -> ${describeHost(destination)}, port ${port}/${protocol}`,
+    ...(tunnelPort ? [`  Both are in a service mesh, so policies see the port of its tunnel, ${tunnelPort}.`] : []),
     ...describeSide('egress', egress),
     ...(masqueradedBy ? [`  The destination sees the address of node ${masqueradedBy}.`] : []),
     ...describeSide('ingress', ingress),

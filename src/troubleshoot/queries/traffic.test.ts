@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { memoryServer } from '../../../test/support/memory-server.ts';
 import { nodes, pods, services } from '../../kube/api/core/v1.gen.ts';
 import { endpointslices } from '../../kube/api/discovery/v1.gen.ts';
@@ -111,6 +111,33 @@ test.each([
   const explanation = await explain(line);
   expect(explanation.verdict).toBe(verdict);
   expect(describeTraffic(explanation).join('\n')).toContain(text);
+});
+
+test("policies see the tunnel's port between pods of an ambient mesh", async () => {
+  const annotate = (name: string, value: string | null) =>
+    client.resource(pods).patch('shop', name, {
+      type: 'merge',
+      body: { metadata: { annotations: { 'ambient.istio.io/redirection': value } } },
+    });
+  onTestFinished(async () => {
+    for (const name of ['client', 'web']) await annotate(name, null);
+  });
+  const unchecked = 'Istio handles this connection, and its own policies and routes were not checked.';
+  await annotate('web', 'enabled');
+  expect(await explain('client web 8080')).toMatchObject({ verdict: 'allowed', warnings: [unchecked] });
+  await annotate('client', 'enabled');
+  expect(describeTraffic(await explain('client web 8080'))).toEqual([
+    'Denied.',
+    'pod shop/client (10.244.1.2) -> pod shop/web (10.244.2.2), port 8080/TCP',
+    '  Both are in a service mesh, so policies see the port of its tunnel, 15008.',
+    '  Egress:  denied by NetworkPolicy shop/client: spec.egress[0] matches the destination but not the port',
+    '  Ingress: allowed by NetworkPolicy shop/web, spec.ingress[0]',
+    `Warning: ${unchecked}`,
+  ]);
+  const tunnelPorts = async (line: string) => (await explain(line)).paths.map(({ tunnelPort }) => tunnelPort);
+  expect(await tunnelPorts('client svc/front 80')).toEqual([15_008, undefined]);
+  expect(await tunnelPorts('client 192.0.2.1 30080')).toEqual([undefined, undefined]);
+  expect(await explain('client web 8080/udp')).toMatchObject({ paths: [{ tunnelPort: undefined }], warnings: [] });
 });
 
 test.each([

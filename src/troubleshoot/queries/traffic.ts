@@ -34,5 +34,8 @@ export async function explainClusterTraffic(client: Client, query: TrafficQuery)
   if ((await readDisabledComponents(client)).includes('network-policy')) {
     warnings.push('The cluster runs with --disable network-policy, so Skiff enforces no policy.');
   }
-  return { ...explainTraffic(cluster, query), warnings };
+  const report = explainTraffic(cluster, query);
+  for (const mesh of new Set(report.paths.flatMap(({ mesh }) => mesh ?? [])))
+    warnings.push(`${mesh} handles this connection, and its own policies and routes were not checked.`);
+  return { ...report, warnings };
 }

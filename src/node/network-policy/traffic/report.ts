@@ -1,3 +1,4 @@
+import { meshOf } from '../../../kube/api/helpers/service-mesh.ts';
 import { familyOf } from '../../../lib/net/ip.ts';
 import { type Policy, type Protocol, parsePolicy } from '../policy.ts';
 import { evaluate, type Verdict } from '../verdict.ts';
@@ -24,6 +25,10 @@ export interface PathReport {
   readonly port: number;
   /** The node whose address ingress policies see in place of the source's. */
   readonly masqueradedBy?: string;
+  /** The service mesh that either end is in. Its own policies are not part of the verdict. */
+  readonly mesh?: string;
+  /** The port of the mesh's tunnel, which policies see in place of `port`. */
+  readonly tunnelPort?: number;
   readonly egress: SideReport;
   readonly ingress: SideReport;
 }
@@ -63,7 +68,8 @@ export function explainTraffic(cluster: ClusterSnapshot, query: TrafficQuery): T
 
 /** Undefined if the source has no address in the route's family. */
 function reportPath(policies: readonly Policy[], anySource: Host, route: Route): PathReport | undefined {
-  const { backend, protocol, port, untranslated, masqueradedAs } = route;
+  const { backend, protocol, tunnelPort, untranslated, masqueradedAs } = route;
+  const port = tunnelPort ?? route.port;
   const [address] = backend.addresses;
   const inFamily = (host: Host): Host => ({
     ...host,
@@ -97,8 +103,10 @@ function reportPath(policies: readonly Policy[], anySource: Host, route: Route):
     source: { ...source.id, address: source.addresses[0] },
     destination: { ...backend.id, address },
     protocol,
-    port,
+    port: route.port,
     masqueradedBy: masqueradedAs?.node,
+    mesh: protocol === 'TCP' ? (meshOf(backend.object) ?? meshOf(source.object)) : undefined,
+    tunnelPort,
     ...sides,
   };
 }

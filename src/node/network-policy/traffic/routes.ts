@@ -1,5 +1,6 @@
 import { ALL_PORTS_ANNOTATION } from '../../../kube/api/contracts/docker-network.ts';
 import type { Service, ServicePort } from '../../../kube/api/core/v1.gen.ts';
+import { tunnelPortOf } from '../../../kube/api/helpers/service-mesh.ts';
 import { serviceOfSlice } from '../../../kube/api/helpers/service-slices.ts';
 import { familyOf } from '../../../lib/net/ip.ts';
 import { hostPortsOf } from '../../dataplane/host-ports.ts';
@@ -18,6 +19,8 @@ export interface Route {
   readonly untranslated?: { readonly host: Host; readonly port: number };
   /** What ingress policies see, if the connection is masqueraded. */
   readonly masqueradedAs?: Host;
+  /** What policies see in place of `port`, if a service mesh tunnels the connection. */
+  readonly tunnelPort?: number | undefined;
 }
 
 type Port = Pick<TrafficQuery, 'port' | 'protocol'>;
@@ -26,7 +29,7 @@ type Port = Pick<TrafficQuery, 'port' | 'protocol'>;
 export function routesToHost(cluster: ClusterSnapshot, source: Host, host: Host, wanted: Port): Route[] {
   const { port, protocol } = containerPort(host, wanted);
   const direct = host.addresses.length > 1 ? host.addresses.map((one) => ({ ...host, addresses: [one] })) : [host];
-  if (host.pod) return direct.map((backend) => ({ backend, protocol, port }));
+  if (host.pod) return direct.map((backend) => tunnelled(source, { backend, protocol, port }));
   const cached = routesToDnsCache(cluster, source, host.addresses, { port, protocol });
   if (cached.length > 0) return cached;
   for (const service of cluster.services) {
@@ -86,10 +89,16 @@ export function routesToService(cluster: ClusterSnapshot, source: Host, service:
   }
   const cached = routesToDnsCache(cluster, source, service.spec.clusterIPs ?? [], servicePort);
   if (cached.length > 0) return cached;
-  return backends(cluster, source, service, servicePort).filter(
-    ({ backend }) => internalTrafficPolicy !== 'Local' || backend.node === source.node,
-  );
+  return backends(cluster, source, service, servicePort)
+    .filter(({ backend }) => internalTrafficPolicy !== 'Local' || backend.node === source.node)
+    .map((route) => tunnelled(source, route));
 }
+
+/** A mesh knows the addresses of pods and Services, but not node ports or host ports. */
+const tunnelled = (source: Host, route: Route): Route => ({
+  ...route,
+  tunnelPort: tunnelPortOf(source.object, route.backend.object, route.protocol),
+});
 
 /** NodeLocal DNSCache answers on the source's node, before any Service. */
 function routesToDnsCache(

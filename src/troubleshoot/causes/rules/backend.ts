@@ -12,6 +12,7 @@ import { byEditing, type Command, createNamed, type Fix, Input, patch } from '..
 import { loosens, SAFE } from '../model/risk.ts';
 import { closest, listed, similarName, title } from '../model/text.ts';
 import { expose, isWebPort, namesakeOf, portRisk } from './exposure.ts';
+import { proxyRefusedByMesh } from './mesh.ts';
 import { allow, blocked, connectionBlocked, isolationKey } from './network-policy.ts';
 import { declaredPorts } from './ports.ts';
 import { portCause, samplesOf, targetPortOf } from './service.ts';
@@ -26,6 +27,8 @@ export interface Backend {
 
 const MAX_BACKENDS = 100;
 const MAX_PROXIES = 50;
+
+const isSkiffs = (controller = '') => controller.startsWith('skiff.dev/');
 
 /** `controller` is the name of the route's controller, if its class is known. */
 export function backendCauses(
@@ -96,7 +99,9 @@ export function backendCauses(
     const direct = samples.flatMap((pod) => {
       const target = servicePort && targetPortOf(servicePort, pod);
       const closed = servicePort && portCause(service, servicePort, pod, samples, true, cluster);
-      return closed ?? (target ? proxyBlocked(pod, target, service, controller, cluster) : undefined) ?? [];
+      if (closed || !target) return closed ?? [];
+      const refused = isSkiffs(controller) ? proxyRefusedByMesh(pod, target, cluster) : undefined;
+      return [proxyBlocked(pod, target, service, controller, cluster) ?? [], refused ?? []].flat();
     });
     return [...direct, ...needed(cluster.causesOf(service), servicePort?.port)];
   });
@@ -154,7 +159,7 @@ function proxyBlocked(
     const proxy = cluster.podsWith('', { 'app.kubernetes.io/name': name }).find(isPodReady);
     return proxy && connectionBlocked(proxy, sample, port, cluster);
   }
-  if (!controller.startsWith('skiff.dev/')) return undefined;
+  if (!isSkiffs(controller)) return undefined;
   // Skiff's proxy runs on every node. Through an overlay, its source is the first address of the node's pod range.
   const proxies = cluster
     .all(nodes)

@@ -16,6 +16,7 @@ import { type Cluster, eventText } from '../model/cluster.ts';
 import { byEditing, type Fix, patch } from '../model/command.ts';
 import { loosens, losesData, SAFE } from '../model/risk.ts';
 import { closest, listed, similarName } from '../model/text.ts';
+import { openChallenge } from './acme.ts';
 import { type Backend, backendCauses, createTlsSecret } from './backend.ts';
 
 const CLASS_ANNOTATION = 'kubernetes.io/ingress.class';
@@ -146,15 +147,25 @@ function missingClass(ingress: Ingress, classes: readonly IngressClass[], found:
 function certificateCauses(ingress: Ingress, found: Found, cluster: Cluster): Cause[] {
   const { namespace = '', annotations = {}, creationTimestamp } = ingress.metadata;
   const isIssued = Object.keys(annotations).some((key) => /^cert-manager\.io\/.*issuer$|tls-acme$/.test(key));
-  return (ingress.spec.tls ?? []).slice(0, 50).flatMap(({ secretName }) => {
-    if (!secretName || !cluster.lacks(secrets, namespace, secretName)) return [];
+  return (ingress.spec.tls ?? []).slice(0, 50).flatMap(({ secretName, hosts = [] }) => {
+    if (!secretName) return [];
+    const open = isIssued ? openChallenge(ingress, hosts, cluster) : undefined;
+    if (!cluster.lacks(secrets, namespace, secretName)) {
+      if (!open) return [];
+      const cause = `Its ACME challenge does not pass, so cert-manager cannot issue or renew the certificate in Secret ${secretName}.`;
+      return found('ChallengeFailed', cause, open.fix, {
+        severity: 'warning',
+        evidence: [open.evidence],
+        after: since(open.challenge.metadata.creationTimestamp, SLOW_MS),
+      });
+    }
     const cause = `Its TLS Secret ${secretName} does not exist, so clients get a certificate that they do not trust.`;
     if (isIssued)
       return found(
         'SecretNotFound',
         cause,
-        { text: 'cert-manager should create it: check that it runs, and its Certificate and Issuer.' },
-        { after: since(creationTimestamp, SLOW_MS) },
+        open?.fix ?? { text: 'cert-manager should create it: check that it runs, and its Certificate and Issuer.' },
+        { evidence: [open?.evidence], after: since(creationTimestamp, SLOW_MS) },
       );
     const meant = closest(secretName, cluster.names(secrets, namespace));
     const text = meant ? 'Create it, or correct the name.' : 'Create it.';

@@ -1,4 +1,5 @@
 import { namespaces, type Pod, pods, type Service, type ServicePort } from '../../../kube/api/core/v1.gen.ts';
+import { AMBIENT_TUNNEL_PORT, isInAmbientMesh, tunnelPortOf } from '../../../kube/api/helpers/service-mesh.ts';
 import { refOf } from '../../../kube/api/machinery/object-ref.ts';
 import { selectorText } from '../../../kube/api/machinery/selector-text.ts';
 import { type NetworkPolicy, type NetworkPolicyPeer, networkpolicies } from '../../../kube/api/networking/v1.gen.ts';
@@ -99,25 +100,26 @@ export function lacksAnyDns(pod: Pod, cluster: Cluster): boolean {
 }
 
 export function connectionBlocked(from: Pod, to: Pod, port: number, cluster: Cluster): Cause | undefined {
-  const denials = cluster.source.denials({ from, to, protocol: 'TCP', port }) ?? [];
+  const tunnelPort = tunnelPortOf(from, to, 'TCP');
+  const flow = { from, to, protocol: 'TCP', port: tunnelPort ?? port } as const;
+  const denials = cluster.source.denials(flow) ?? [];
   const [first] = denials;
   if (!first) return undefined;
   const [client, server] = [refOf(cluster.workloadOf(from)), refOf(cluster.workloadOf(to))];
-  const ports = [{ protocol: 'TCP', port }];
+  const ports = [{ protocol: 'TCP', port: flow.port }];
   const commands = denials.map(({ direction }) =>
     direction === 'egress'
       ? allow(from, `to-${server.name}`, direction, { to: [peerFor(to, client.namespace)], ports }, cluster)
       : allow(to, `from-${client.name}`, direction, { from: [peerFor(from, server.namespace)], ports }, cluster),
   );
   const policies = [...new Set(denials.flatMap((one) => one.policies))];
-  const cause = blocked(
-    first.direction === 'egress' ? from : to,
-    { policies },
-    `connections from ${title(client)} to port ${port} of ${title(server)}`,
-    commands,
-  );
+  const what = `connections from ${title(client)} to port ${port} of ${title(server)}`;
+  const cause: Cause = {
+    ...blocked(first.direction === 'egress' ? from : to, { policies }, what, commands),
+    ...(tunnelPort && { evidence: [`Both are in Istio's ambient mesh, so policies see its port ${tunnelPort}`] }),
+  };
   return denials.some(({ direction }) => direction === 'ingress')
-    ? { ...cause, key: isolationKey(to, port, cluster) }
+    ? { ...cause, key: isolationKey(to, flow.port, cluster) }
     : cause;
 }
 
@@ -152,7 +154,8 @@ export function portIsolated(
                 : first <= number && number <= (endPort ?? (first || number))),
           ),
       );
-  const rules = rulesFor(port, protocol);
+  const tunnelRules = protocol === 'TCP' && isInAmbientMesh(pod) ? rulesFor(AMBIENT_TUNNEL_PORT, protocol) : [];
+  const rules = [...rulesFor(port, protocol), ...tunnelRules];
   const isForMetrics = /metrics/.test(servicePort.name ?? '');
   const names = policies.map(({ metadata }) => metadata.name);
   // A load balancer of another class may be a proxy in a pod.
