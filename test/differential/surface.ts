@@ -42,8 +42,12 @@ export const knownLines: readonly string[] = [
 const jobScheduling =
   /^io\.k8s\.api\.(scheduling\.v1(alpha3)?\.(Workload\w+|TopologyConstraint): only in|batch\.v1\.JobSchedulingConfiguration \w+: (\$ref|items) is .*v1alpha3)/;
 
+/** Values of two alpha features of 1.38. Listing them would change published TypeScript types. */
+const alphaValues =
+  /^io\.k8s\.api\.(authorization\.v1\.(AuthorizationOptions|ConditionsAwareDecision) \w+: .* in Skiff, .*"ConditionsMap"|core\.v1\.SeccompProfile type: enum is \["Localhost","RuntimeDefault","Unconfined"\] in Skiff, .*"OCI")/;
+
 export const isKnownLine = (line: string): boolean =>
-  ownDefinitions.test(line) || jobScheduling.test(line) || knownLines.includes(line);
+  ownDefinitions.test(line) || jobScheduling.test(line) || alphaValues.test(line) || knownLines.includes(line);
 
 /** What a kube-apiserver that is built from OpenShift's tree adds to the default roles. */
 const openShiftRoles = /^system:(openshift:|controller:service-ca-cert-publisher$)/;

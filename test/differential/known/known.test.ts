@@ -8,7 +8,12 @@ import { causesMissed } from './near-misses.ts';
 import { type Context, type Known, REORDERED } from './rule.ts';
 
 const examples = readRecordings(`${import.meta.dirname}/examples.jsonl`);
-const servers = { 34: await startReplay(false, 34), 36: await startReplay(true, 36) };
+const servers = {
+  34: await startReplay(false, 34),
+  36: await startReplay(true, 36),
+  37: await startReplay(false, 37),
+  38: await startReplay(false, 38),
+};
 afterAll(() => Promise.all(Object.values(servers).map(({ stop }) => stop())));
 
 function edited(facts: Facts, changes: Recording['expected']): Facts {
@@ -66,7 +71,7 @@ test.for(known)('$reason', async (rule) => {
   const example = examples.find(({ title }) => title === rule.reason);
   const request = example?.requests.at(-1);
   assert(example && request, 'examples.jsonl needs a line with this title');
-  const minor = rule.removed ? 34 : 36;
+  const minor = rule.since === 37 || rule.since === 38 ? rule.since : rule.removed ? 34 : 36;
   const { facts: skiff, before } = await servers[minor].play(example);
   const peer = edited(example.expected.code === skiff.get('code') ? skiff : new Map(), example.expected);
   // Whether the peer has its managers in another order depends on the second of each write.

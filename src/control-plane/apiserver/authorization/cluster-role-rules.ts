@@ -537,8 +537,9 @@ export const clusterRoleRules: Readonly<Record<string, readonly DefaultRule[]>> 
   'system:node-proxier': [
     on('list watch', 'core', 'endpoints services'),
     on(read, 'core', 'nodes'),
-    events,
+    ...when({ removed: 38 }, events),
     on('list watch', 'networking.k8s.io', 'servicecidrs'),
+    ...when({ since: 38 }, events),
     on('list watch', 'discovery.k8s.io', 'endpointslices'),
   ],
   'system:persistent-volume-provisioner': [

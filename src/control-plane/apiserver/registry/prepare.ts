@@ -16,7 +16,7 @@ import {
   updatedMetadataProblems,
 } from '../metadata/metadata-rules.ts';
 import { canonicalMetadata } from '../metadata/object-meta.ts';
-import { errorsOfVersion } from '../validation/later-versions.ts';
+import { errorsOfVersion, warningOfVersion } from '../validation/later-versions.ts';
 import { defaultPrepareForCreate, defaultPrepareForUpdate, subresourceStrategy } from './defaults.ts';
 import { dropGatedFields } from './drop-gated.ts';
 import type { Write } from './write.ts';
@@ -30,7 +30,7 @@ const withProblems = (context: StrategyContext, metadataProblems: readonly Field
 function warn(warnings: Warnings | undefined, context: StrategyContext): Promise<void> | void {
   const found = warnings && 'next' in warnings ? runSteps(warnings) : warnings;
   if (found instanceof Promise) return found.then((late) => warn(late, context));
-  if (found) for (const warning of found) context.warn(warning);
+  if (found) for (const warning of found) context.warn(warningOfVersion(warning, context.minor));
 }
 
 export function prepareCreate(

@@ -64,6 +64,18 @@ export const changedErrors = (): readonly Change[] => [
   { since: 37, field: /^rules\[\d+\]\.verbs$/, ...required('Required value') },
   { since: 37, kind: 'HorizontalPodAutoscaler', field: /^spec\.maxReplicas$/, ...required('Required value') },
   { since: 37, kind: 'PriorityLevelConfiguration', field: /\.type$/, ...required('Unsupported value: "":') },
+  {
+    since: 37,
+    kind: 'PodCertificateRequest',
+    field: /^spec\.stubPKCS10Request$/,
+    text: 'Required value',
+    to: () =>
+      fieldErrors.bare(
+        'FieldValueInvalid',
+        Path.of('spec'),
+        'exactly one of (stubPKCS10Request) or (pkixPublicKey, proofOfPossession) must be set',
+      ),
+  },
   { since: 37, field: /^roleRef$/, ...reworded('cannot change roleRef', IMMUTABLE) },
   {
     since: 37,

@@ -4,6 +4,7 @@ import { isAvailable, type VersionAndGates } from '../../../kube/api/feature-gat
 import type { KubeObject } from '../../../kube/api/machinery/resource.ts';
 import type { Write } from '../../../kube/api/validation/rules.ts';
 import { type FieldError, isFull } from '../../../kube/schema/errors/field-error.ts';
+import type { Minor } from '../../../lib/kubernetes-version.ts';
 import type { ServedResource } from '../interfaces/core.ts';
 import { reservedNameErrors } from './admission/static-names.ts';
 import { changedErrors } from './changed-errors.ts';
@@ -28,3 +29,8 @@ export function errorsOfVersion(
   };
   return [...found.flatMap(changed), ...added];
 }
+
+const MASTER = /(?<=: |\bis )use "node-role\.kubernetes\.io\/control-plane" instead$/;
+
+export const warningOfVersion = (text: string, minor: Minor): string =>
+  minor >= 38 ? text.replace(MASTER, 'deprecated since v1.20; $&') : text;

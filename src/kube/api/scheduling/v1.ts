@@ -44,6 +44,7 @@ export const schedulingV1: GroupVersionData = {
       fields: {},
     },
     WorkloadPodGroupDisruptionMode: {
+      unions: [{ fields: { all: 'All', single: 'Single' } }],
       fields: {
         single: { tag: 1, type: 'WorkloadPodGroupSingleDisruptionMode', pointer: true },
         all: { tag: 2, type: 'WorkloadPodGroupAllDisruptionMode', pointer: true },
@@ -67,6 +68,7 @@ export const schedulingV1: GroupVersionData = {
       },
     },
     WorkloadPodGroupSchedulingPolicy: {
+      unions: [{ fields: { basic: 'Basic', gang: 'Gang' } }],
       fields: {
         basic: { tag: 1, type: 'WorkloadPodGroupBasicSchedulingPolicy', pointer: true },
         gang: { tag: 2, type: 'WorkloadPodGroupGangSchedulingPolicy', pointer: true },

@@ -41,7 +41,7 @@ export const flowSchema = define<FlowSchema>({
 });
 
 export const priorityLevel = define<PriorityLevelConfiguration>({
-  validateCreate: validatePriorityLevel,
+  validateCreate: (level, context) => validatePriorityLevel(level, undefined, context),
   validateUpdate: validatePriorityLevel,
   setDefaults: ({ spec }) => {
     if (spec.exempt) {

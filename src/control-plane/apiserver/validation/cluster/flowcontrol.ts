@@ -1,4 +1,5 @@
 /** https://kubernetes.io/docs/concepts/cluster-administration/flow-control/ */
+
 import type {
   FlowSchema,
   LimitResponse,
@@ -34,8 +35,10 @@ import {
   validator,
   when,
   whenParent,
+  writeValidator,
 } from '../../../../kube/api/validation/rules.ts';
 import { deepEqual } from '../../../../kube/schema/json/equal.ts';
+import { baselineMinor } from '../../../../lib/kubernetes-version.ts';
 import { goValue } from '../shared/go-value.ts';
 import { mandatoryLevels, mandatorySchemas } from './flowcontrol-mandatory.ts';
 
@@ -226,6 +229,27 @@ const levelSpec = define<PriorityLevelConfigurationSpec>(() =>
   ),
 );
 
+const unknownResponse = define<LimitResponse>(() =>
+  when(({ type }) => type !== 'Queue' && type !== 'Reject', { queuing: forbidden('') }),
+);
+
+/** From 1.37, the parts of a level that its type does not select are checked too. */
+const unselectedParts = define<PriorityLevelConfigurationSpec>(() => [
+  when(({ type }) => type !== 'Exempt' && type !== 'Limited', { exempt: forbidden(''), limited: forbidden('') }),
+  when(
+    ({ type }) => type === 'Limited',
+    { limited: { limitResponse: unknownResponse } },
+    {
+      limited: {
+        limitResponse: [
+          { type: required() },
+          when(({ type }) => type === 'Queue', { queuing: required() }, { queuing: forbidden('') }),
+        ],
+      },
+    },
+  ),
+]);
+
 const ZERO_SHARES = 'flowcontrol.k8s.io/v1beta3-preserve-zero-concurrency-shares';
 
 /** Administrators may set the shares of the exempt level. */
@@ -237,7 +261,7 @@ function differsFromMandatory(
   return fixed !== undefined && !deepEqual(spec, { ...fixed.spec, ...(name === 'exempt' && { exempt: spec.exempt }) });
 }
 
-export const validatePriorityLevel = validator<PriorityLevelConfiguration>(() => ({
+export const validatePriorityLevel = writeValidator<PriorityLevelConfiguration>(() => ({
   metadata: { annotations: forbiddenIf((all) => ZERO_SHARES in all, `annotation '${ZERO_SHARES}' is forbidden`) },
   spec: [
     {
@@ -247,6 +271,7 @@ export const validatePriorityLevel = validator<PriorityLevelConfiguration>(() =>
       ),
     },
     levelSpec,
+    whenParent((_, { minor = baselineMinor }) => minor >= 37, unselectedParts),
     invalidIf(
       differsFromMandatory,
       (_, { metadata: { name } }) =>
