@@ -76,6 +76,15 @@ describe.each([36, 37, 38] as const)('1.%i', async (minor) => {
     );
   });
 
+  test.runIf(minor >= 38)('a value that only this version accepts does not let a resize change volumes', async () => {
+    const at = await namespace();
+    const spec = { securityContext: { seLinuxChangePolicy: 'MountOption' }, automountServiceAccountToken: false };
+    await done('POST', `${at}/pods`, pod({ ...spec, volumes: [{ name: 'v', emptyDir: {} }] }));
+    const change = { spec: { volumes: [{ name: 'v', hostPath: { path: '/' } }] } };
+    for (const path of ['p/resize', 'p'])
+      expect((await ask('PATCH', `${at}/pods/${path}`, change, MERGE)).status).toBe(422);
+  });
+
   test('seLinuxChangePolicy may be MountOption from 1.37', async () => {
     const body = pod({ securityContext: { seLinuxChangePolicy: 'MountOption' } });
     expect(await refusal(`${await namespace()}/pods`, body)).toEqual(until(37, 'Unsupported value'));

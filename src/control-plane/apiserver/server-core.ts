@@ -69,7 +69,7 @@ import {
   type Selectors,
   unstoredResponse,
 } from './registry/targets.ts';
-import { deleteUnreadable, isUnsafeDelete, UNSAFE_DELETE_VERB } from './registry/unsafe-delete.ts';
+import { deleteUnreadable, isUnsafeDelete, UNSAFE_DELETE_VERB, unsafeDeleteErrors } from './registry/unsafe-delete.ts';
 import { admitUnstored, prepareVirtual } from './registry/virtual.ts';
 import { groupResourceOf, type Write } from './registry/write.ts';
 import type { Resources } from './resources/resource-table.ts';
@@ -341,7 +341,7 @@ export class Core implements ApiCore {
 
   async delete(context: RequestContext, target: Target, options: DeleteParameters): Promise<DeleteResult> {
     await this.#authorize(context, target, 'delete');
-    validateDeleteOptions(options);
+    validateDeleteOptions(options, unsafeDeleteErrors(options, this.resources.model.minor));
     requireVerb(target, 'delete');
     if (target.subresource !== '' || this.#virtualOf(target)) throw errors.methodNotAllowed();
     if (isUnsafeDelete(options, this.resources.model.minor)) {
@@ -374,8 +374,7 @@ export class Core implements ApiCore {
     await this.#authorize(context, target, 'deletecollection', parameters);
     requireVerb(target, 'deletecollection');
     validateListOptions(parameters, false);
-    validateDeleteOptions(options);
-    isUnsafeDelete(options, this.resources.model.minor, true);
+    validateDeleteOptions(options, unsafeDeleteErrors(options, this.resources.model.minor, true));
     if (this.#virtualOf(target)) throw errors.methodNotAllowed();
     warnOfOrphans(context, target, options);
     const list = await this.#list(target, parameters);

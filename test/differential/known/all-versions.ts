@@ -118,6 +118,7 @@ export const inAllVersions: readonly Known[] = [
         (context, fact) => context[keepsSpec(context) ? 'before' : 'peer'].get(fact),
       ],
       [/^object \S*([tT]ime|Timestamp|timeAdded|At|Since)$/, /^(null|"0001-01-01T.*)$/, ifZeroed(/^(null)?$/)],
+      [/^object \S*\.timeAdded$/, 'null', ifZeroed(/^"2/)],
       [
         /^object status\.lastPhaseTransitionTime$/,
         'null',

@@ -31,12 +31,15 @@ export function scale(context: Context): Answer {
   };
 }
 
-/** The Status that names the object of a DELETE. */
-export function deleted({ request, before }: Context): Answer {
+const VERSION = 'object metadata.resourceVersion';
+
+/** The Status that names the object of a DELETE. From 1.38 it has a resource version. */
+export function deleted({ request, before, skiff }: Context): Answer {
   const [, group, resource] =
     /^\/api(?:s\/([^/]+))?\/\w+(?:\/namespaces\/[^/]+(?=\/))?\/(\w+)/.exec(request.path) ?? [];
   return {
     ...success,
+    ...(skiff.has(VERSION) && { 'object metadata': undefined, [VERSION]: /^"(new|9+)"$/ }),
     'object details.name': before.get('object metadata.name'),
     'object details.uid': before.get('object metadata.uid'),
     'object details.group': JSON.stringify(group),

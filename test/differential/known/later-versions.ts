@@ -1,4 +1,5 @@
 import type { Known } from './rule.ts';
+import { keepsSpec, sameGeneration } from './rule.ts';
 
 export const inLaterVersions: readonly Known[] = [
   {
@@ -13,5 +14,36 @@ export const inLaterVersions: readonly Known[] = [
     request: /^(POST|PUT|PATCH) \S+\/devicetaintrules/,
     when: ({ request }) => !/"timeAdded":"(?!0001)/.test(JSON.stringify(request.body)),
     facts: [[/^managedFields \S+\/Update \.spec\.taint\.timeAdded$/, 'resource.k8s.io/v1', undefined]],
+  },
+  {
+    since: 37,
+    reason:
+      "A dropped field does not increment a ResourceSlice's generation. Kubernetes compares the spec before it drops the field.",
+    request: /^(PUT|PATCH) \S+\/resourceslices/,
+    when: (context) => keepsSpec(context) && context.skiff.keys().some((key) => key.includes(': dropped, because')),
+    facts: [sameGeneration],
+  },
+  {
+    since: 37,
+    reason:
+      'Both servers refuse a device request with exactly and firstAvailable, and Kubernetes also checks its subrequests.',
+    request: /"firstAvailable"|"exactly"/,
+    when: ({ skiff }) => skiff.values().some((text) => text.includes('exactly one of `exactly` or `firstAvailable`')),
+    peer: /^422 \S*requests\[\d+\]\.firstAvailable\[\d+\]\S*: (Required|Duplicate|Unsupported|Invalid) value/,
+  },
+  {
+    since: 38,
+    reason: "Both servers refuse podNetwork and a seccomp profile's oci, and Kubernetes also checks what they require.",
+    request: /"podNetwork"|"oci"/,
+    when: ({ skiff }) => skiff.keys().some((key) => /^error \S+\.(podNetwork|seccompProfile\.oci)$/.test(key)),
+    peer: /^422 (\S+: Forbidden: may not be set when podNetwork is|\S+\.podNetwork: (Unsupported value|Forbidden: may not be set when hostNetwork)|\S+\.seccompProfile\.oci\.\S+: )/,
+  },
+  {
+    since: 38,
+    reason: 'Both servers refuse an invalid resize, and Skiff also says that it changes more than CPU and memory.',
+    request: /\/resize/,
+    when: ({ peer }) => peer.get('code') === '422',
+    skiff:
+      /^422 spec(\.initContainers\[\d+\])?: Forbidden: only cpu and memory resources (for init or sidecar containers )?are mutable$/,
   },
 ];

@@ -10,11 +10,12 @@ import {
   type Mutable,
   parseApiVersion,
 } from '../../../kube/api/machinery/resource.ts';
-import { model, modelOf } from '../../../kube/api/model.ts';
+import { modelOf } from '../../../kube/api/model.ts';
 import { goJson } from '../../../kube/schema/errors/go-text.ts';
 import { inKeyOrder, type JsonObject } from '../../../kube/schema/json/json.ts';
 import type { ObjectSchema } from '../../../kube/schema/model.ts';
 import { jsonParse } from '../../../lib/json-parse.ts';
+import type { Minor } from '../../../lib/kubernetes-version.ts';
 import type { ServedResource } from '../interfaces/core.ts';
 import { camelCased, goBehavior, metricStatusToV1, metricStatusToV2, metricToV1, metricToV2 } from './hpa.ts';
 
@@ -50,13 +51,14 @@ const differing: Readonly<Record<string, Readonly<Record<string, Conversion | un
 export function inVersion(
   object: JsonObject,
   apiVersion: string,
+  minor?: Minor,
 ): { readonly schema: ObjectSchema; readonly object: JsonObject } | undefined {
   const { kind, apiVersion: from } = object;
   if (typeof kind !== 'string' || typeof from !== 'string') return undefined;
   const versions = Object.hasOwn(differing, kind) ? differing[kind] : undefined;
   if (!versions || !Object.hasOwn(versions, from) || !Object.hasOwn(versions, apiVersion)) return undefined;
   const { group, version } = parseApiVersion(apiVersion) ?? { group: '', version: apiVersion };
-  const schema = model.kind(group, version, kind);
+  const schema = modelOf(minor).kind(group, version, kind);
   if (!schema) return undefined;
   // Safe cast: the kind has conversions. Their results share parts with their inputs.
   const given = object as unknown as Mutable<KubeObject>;

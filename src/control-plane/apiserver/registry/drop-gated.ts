@@ -29,8 +29,8 @@ export function dropGatedFields(
   let used: ReadonlySet<string> | undefined;
   const warned = new Set<string>();
   const kept = withoutGated(schema, object, (gate, path, value) => {
-    // Validation refuses it, because a pod that asks for no network must not get one.
-    if (gate === 'NetworkIsolatedPods' && value !== 'Default') return false;
+    // Validation refuses these, because a pod must not run less confined than it asks.
+    if (gate === 'SecurityProfileOCI' || (gate === 'NetworkIsolatedPods' && value !== 'Default')) return false;
     if (gates?.has(gate) || isOnByDefault(gate, minor)) return false;
     used ??= gatesUsed(schema, old);
     if (used.has(gate)) return false;

@@ -26,7 +26,8 @@ export function validatePatchOptions(options: PatchParameters, type: PatchType):
   refuse('PatchOptions', [...found, ...common(options)]);
 }
 
-export function validateDeleteOptions(options: DeleteParameters): void {
+/** `more` are errors that the caller has found. */
+export function validateDeleteOptions(options: DeleteParameters, more: readonly FieldError[] = []): void {
   const found: FieldError[] = [];
   const path = Path.of('propagationPolicy');
   const policy = options.propagationPolicy;
@@ -38,7 +39,7 @@ export function validateDeleteOptions(options: DeleteParameters): void {
     if (!policies.includes(policy)) found.push(fieldErrors.notSupported(path, policy, [...policies, 'nil']));
   }
   found.push(...dryRun(options.dryRun));
-  refuse('DeleteOptions', found);
+  refuse('DeleteOptions', [...found, ...more]);
 }
 
 function common(options: WriteParameters): FieldError[] {

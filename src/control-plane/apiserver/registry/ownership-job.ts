@@ -63,7 +63,7 @@ export function runOwnershipJob(job: OwnershipJob): OwnershipResult {
   const by = {
     ...job.by,
     ignore: job.ignore === undefined ? undefined : FieldSet.ofText(job.ignore),
-    convert: inVersion,
+    convert: (object: JsonObject, apiVersion: string) => inVersion(object, apiVersion, schema.minor),
     isKnownVersion: versionsKnown(job.group, job.kind, schema),
   };
   const live = job.live === undefined ? undefined : asObject(parseExactJson(job.live));

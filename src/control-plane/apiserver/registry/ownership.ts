@@ -49,7 +49,7 @@ const managerOf = ({ group, kind, schema }: OwnedKind, by: Writer): FieldManager
   manager: by.manager,
   subresource: by.subresource,
   apiVersion: by.apiVersion,
-  convert: inVersion,
+  convert: (object, apiVersion) => inVersion(object, apiVersion, schema.minor),
   isKnownVersion: versionsKnown(group, kind, schema),
   now: by.now,
   ignore: by.ignore,

@@ -405,6 +405,7 @@ export class Registry {
       const current = result.failed[0]?.current;
       return { conflict: current && Entry.fromStore(current) };
     }
+    if (shown && this.#minor >= 38) shown.metadata = { ...shown.metadata, resourceVersion: String(result.revision) };
     return shown ? Entry.unstored(old.key, result.revision, shown) : old.at(result.revision);
   }
 

@@ -26,7 +26,7 @@ export function trackWrite(
   if (storage.custom && managedFieldsProblem(storage, live, [live, object]) !== undefined) return keep(undefined);
   // In the request's version.
   const own = apiVersionOf(target.resource);
-  const shown = (stored: KubeObject) => inVersion(stored as object as JsonObject, own); // API objects are plain JSON objects
+  const shown = (stored: KubeObject) => inVersion(stored as object as JsonObject, own, storage.schema.minor); // API objects are plain JSON objects
   const now = shown(object);
   const entries = trackOwners(
     {

@@ -4,7 +4,7 @@
  */
 import { isOnByDefault } from '../../../kube/api/feature-gates.ts';
 import { errors } from '../../../kube/api/machinery/errors.ts';
-import { fieldErrors, Path } from '../../../kube/schema/errors/field-error.ts';
+import { type FieldError, fieldErrors, Path } from '../../../kube/schema/errors/field-error.ts';
 import { isJsonObject, parseExactJson } from '../../../kube/schema/json/json.ts';
 import { isErrorOf } from '../../../lib/errors/is-error.ts';
 import type { Minor } from '../../../lib/kubernetes-version.ts';
@@ -19,17 +19,19 @@ export const UNSAFE_DELETE_VERB = 'unsafe-delete-ignore-read-errors';
 
 const OPTION = 'ignoreStoreReadErrorWithClusterBreakingPotential';
 
-/** Earlier versions ignore the option. Throws if it is combined with what it would bypass. */
-export function isUnsafeDelete(options: DeleteParameters, minor: Minor, ofCollection = false): boolean {
-  if (!options[OPTION] || !isOnByDefault('AllowUnsafeMalformedObjectDeletion', minor)) return false;
+/** Earlier versions ignore the option. */
+export const isUnsafeDelete = (options: DeleteParameters, minor: Minor): boolean =>
+  options[OPTION] === true && isOnByDefault('AllowUnsafeMalformedObjectDeletion', minor);
+
+/** The option cannot be combined with what it would bypass. */
+export function unsafeDeleteErrors(options: DeleteParameters, minor: Minor, ofCollection = false): FieldError[] {
+  if (!isUnsafeDelete(options, minor)) return [];
   const reasons = (['propagationPolicy', 'orphanDependents', 'gracePeriodSeconds', 'preconditions'] as const)
     .filter((name) => options[name] !== undefined)
     .map((name) => `cannot be set together with .${name}`);
   if (ofCollection && reasons.length === 0)
     reasons.push('is not allowed with DELETECOLLECTION, try again after removing the option');
-  if (reasons.length === 0) return true;
-  const found = reasons.map((why) => fieldErrors.invalid(Path.of(OPTION), true, why));
-  throw errors.invalid({ group: 'meta.k8s.io', kind: 'DeleteOptions' }, '', found);
+  return reasons.map((why) => fieldErrors.invalid(Path.of(OPTION), true, why));
 }
 
 /** A failure of the store itself says nothing about the value, and is thrown. */

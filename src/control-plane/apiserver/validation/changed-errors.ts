@@ -14,7 +14,7 @@ interface Change extends Availability {
   readonly field: RegExp;
   /** A part of the message. */
   readonly text: string;
-  /** Undefined accepts the value. */
+  /** Undefined accepts the value, so use it only for an error that stops no other rule. */
   readonly to: (error: FieldError, write: Write<KubeObject>) => FieldError | undefined;
 }
 
@@ -54,6 +54,7 @@ export const changedErrors = (): readonly Change[] => [
     ...reworded('values: "Recursive"', 'values: "MountOption", "Recursive"'),
   },
   { since: 37, field: /\.securityContext\.shareProcessNamespace$/, ...moved('', /securityContext\.(\w+)$/, '$1') },
+  { since: 37, kind: 'CertificateSigningRequest', field: /\.type$/, text: 'Duplicate value', to: (error) => error },
   { since: 37, field: /conditions\[\d+\]\.type$/, ...moved('Duplicate value', /\.type$/, '') },
   { since: 37, field: /conditions\[\d+\]\.type$/, ...required('Invalid value: "": name part', 'is required') },
   {
@@ -117,7 +118,13 @@ export const changedErrors = (): readonly Change[] => [
     field: /\.podCertificate\.keyType$/,
     ...reworded('"ECDSAP521", "ED25519"', '"ECDSAP521", "ED25519", "MLDSA44", "MLDSA65", "MLDSA87"'),
   },
-  { since: 38, kind: 'Pod', field: /^spec$/, ...accepted('Pod running on node without support for resize') },
+  {
+    since: 38,
+    kind: 'PriorityClass',
+    field: /^value$/,
+    text: 'Forbidden',
+    to: (_, { object }) => fieldErrors.invalid(Path.of('value'), 'value' in object ? object.value : 0, IMMUTABLE),
+  },
   {
     since: 38,
     kind: 'Pod',
@@ -137,5 +144,5 @@ export const changedErrors = (): readonly Change[] => [
     ),
   },
   { since: 38, kind: 'CSIDriver', field: /^spec\.attachedRequired$/, ...moved('', /attached/, 'attach') },
-  { since: 38, kind: 'CSIStorageCapacity', field: /^storageClassName$/, ...required('Invalid value: "":') },
+  { since: 38, kind: 'CSIStorageCapacity', field: /^storageClassName$/, ...required('Invalid value: "": a lowercase') },
 ];

@@ -206,7 +206,11 @@ export const pod = define<Pod>({
     dropDisabledFields(pod.spec, old.spec, context);
     countGeneration(pod, old);
   },
-  validateUpdate: (pod, old, context) => withoutTolerated(validatePodUpdate(pod, old), old.spec, context),
+  validateUpdate: (pod, old, context) =>
+    withErrors(
+      withoutTolerated(validatePodUpdate(pod, old), old.spec, context),
+      laterPodErrors(SPEC, pod.spec, old.spec, context),
+    ),
   subresources: { status, ephemeralcontainers, resize },
   graceSeconds: (pod, requested) => {
     // An unscheduled or finished pod is deleted at once.

@@ -1,5 +1,7 @@
 /** What 1.38 refuses in addition to the other rules for devices, and what only earlier versions refuse. */
+
 import type {
+  CapacityRequirements,
   DeviceClass,
   ResourceClaim,
   ResourceClaimSpec,
@@ -16,7 +18,7 @@ import {
   writeValidator,
 } from '../../../../kube/api/validation/rules.ts';
 import { deepEqual } from '../../../../kube/schema/json/equal.ts';
-import { boundedKeys, withoutIncludes } from './devices.ts';
+import { attributeName, boundedKeys, withoutIncludes } from './devices.ts';
 import { MAX_NAME_LENGTH, singleTerm } from './resource-slices.ts';
 
 const oneSlash = define<string>(() =>
@@ -37,9 +39,18 @@ export const strictSlice = writeValidator<ResourceSlice>(() => ({
   },
 }));
 
+const requestedName = define<string>(() => [attributeName, oneSlash]);
+
+const requestedNames = define<CapacityRequirements>(() => ({
+  requests: boundedKeys(MAX_NAME_LENGTH, requestedName),
+}));
+
 /** Only for creation, since the spec is immutable. */
 const claimSpec = define<ResourceClaimSpec>(() => ({
-  devices: { constraints: each({ matchAttribute: oneSlash, distinctAttribute: oneSlash }) },
+  devices: {
+    requests: each({ exactly: { capacity: requestedNames }, firstAvailable: each({ capacity: requestedNames }) }),
+    constraints: each({ matchAttribute: oneSlash, distinctAttribute: oneSlash }),
+  },
 }));
 
 export const strictClaim = validator<ResourceClaim>(() => ({ spec: claimSpec }));

@@ -1,4 +1,5 @@
 /** https://kubernetes.io/docs/tasks/configure-pod-container/resize-container-resources/ */
+
 import type { Container, Pod, PodSpec, ResourceRequirements, Volume } from '../../../../kube/api/core/v1.gen.ts';
 import { qosClass } from '../../../../kube/api/helpers/pod-qos.ts';
 import {
@@ -25,6 +26,7 @@ import type { FieldError } from '../../../../kube/schema/errors/field-error.ts';
 import { deepEqual } from '../../../../kube/schema/json/equal.ts';
 import { compareQuantities } from '../../../../kube/schema/scalars/quantity.ts';
 import type { Minor } from '../../../../lib/kubernetes-version.ts';
+import { baselineMinor } from '../../../../lib/kubernetes-version.ts';
 import { anyPod } from './pod.ts';
 import { restartsOnResize } from './pod-containers.ts';
 import { notMirror } from './pod-update.ts';
@@ -177,27 +179,33 @@ const resizeValidator = (minor: Minor) =>
         WHOLE_OBJECT,
         forbiddenIf((_pod, _, { old }) => old.spec.os?.name === 'windows', 'windows pods cannot be resized'),
       ),
+      // An error of `anyPod` may be tolerated later, so it must not stop the other checks.
       [
         anyPod,
-        {
-          spec: [
-            invalidIf(
-              (spec, _, { old }) => qosClass(spec, minor) !== (old.status.qosClass ?? qosClass(old.spec)),
-              'Pod QOS Class may not change as a result of resizing',
-              (_, { status }) => status.qosClass ?? '',
+        firstError(
+          {
+            spec: [
+              invalidIf(
+                (spec, _, { old }) => qosClass(spec, minor) !== (old.status.qosClass ?? qosClass(old.spec)),
+                'Pod QOS Class may not change as a result of resizing',
+                (_, { status }) => status.qosClass ?? '',
+              ),
+              forbiddenIf(
+                (_spec, _, { old, minor = baselineMinor }) => minor < 38 && lacksSupport(old),
+                'Pod running on node without support for resize',
+              ),
+              derived((object, _, { old }) => ({ object, old: old.spec }), [podLevel, containerLevel(minor)]),
+            ],
+          },
+          { spec: derived((object, _, { old }) => ({ object, old: old.spec }), volumeLevel) },
+          {
+            spec: forbiddenIf(
+              (spec, _, { old }) => !deepEqual(otherFields(spec, old.spec), otherFields(old.spec, spec)),
+              ONLY,
             ),
-            forbiddenIf((_spec, _, { old }) => lacksSupport(old), 'Pod running on node without support for resize'),
-            derived((object, _, { old }) => ({ object, old: old.spec }), [podLevel, containerLevel(minor)]),
-          ],
-        },
-      ],
-      { spec: derived((object, _, { old }) => ({ object, old: old.spec }), volumeLevel) },
-      {
-        spec: forbiddenIf(
-          (spec, _, { old }) => !deepEqual(otherFields(spec, old.spec), otherFields(old.spec, spec)),
-          ONLY,
+          },
         ),
-      },
+      ],
     ),
   );
 
@@ -205,4 +213,8 @@ const [until35, in36, since37] = [resizeValidator(35), resizeValidator(36), resi
 
 /** A pod whose QoS class only the rule before 1.37 explains is resized by that rule. */
 export const validatePodResize = (pod: Pod, old: Pod, minor: Minor = 36): readonly FieldError[] =>
-  (minor >= 37 && qosClass(old.spec, minor) === old.status.qosClass ? since37 : minor >= 36 ? in36 : until35)(pod, old);
+  (minor >= 37 && qosClass(old.spec, minor) === old.status.qosClass ? since37 : minor >= 36 ? in36 : until35)(
+    pod,
+    old,
+    { minor },
+  );

@@ -1,4 +1,5 @@
 /** https://kubernetes.io/docs/tasks/configure-pod-container/security-context/ */
+
 import type {
   AppArmorProfile,
   PodSecurityContext,
@@ -8,6 +9,7 @@ import type {
 } from '../../../../kube/api/core/v1.gen.ts';
 import { dottedSysctl, ipcSysctl, netSysctl } from '../../../../kube/api/helpers/sysctls.ts';
 import {
+  emptyString,
   invalid,
   invalidIf,
   maxBytes,
@@ -41,6 +43,7 @@ const seccompProfile = define<SeccompProfile>(() => ({
     [present('must be set when seccomp type is Localhost'), descendingPath],
     invalid('can only be set when seccomp type is Localhost', (_, profile) => goValue('SeccompProfile', profile)),
   ),
+  oci: invalidIf((_, { type }) => String(type) !== 'OCI', 'may only be specified when `type` is "OCI"', emptyString),
 }));
 
 const appArmorProfile = define<AppArmorProfile>(() =>
