@@ -1,6 +1,7 @@
 /** For controller tests: an in-memory API server, a fake clock, and pods whose status the test sets. */
 
 import { resourceQuota } from '../../src/control-plane/apiserver/admission-plugins/quota/resource-quota.ts';
+import { createReaders } from '../../src/control-plane/apiserver/security/readers.ts';
 import type { ControllerContext, ControllerHandle } from '../../src/control-plane/controllers/shared/context.ts';
 import {
   type Event,
@@ -9,7 +10,6 @@ import {
   type Pod,
   type PodStatus,
   pods,
-  type ResourceQuota,
   resourcequotas,
   type Taint,
 } from '../../src/kube/api/core/v1.gen.ts';
@@ -83,8 +83,7 @@ export async function testClusterAt(minor: Minor, ...start: readonly Start[]): P
         },
       },
       resourceQuota(
-        // The cache holds ResourceQuotas under that name.
-        { resourceQuotas: (name) => objects.list('', 'v1', 'resourcequotas', name) as readonly ResourceQuota[] },
+        createReaders(() => objects, clock),
         {
           get: (namespace, name) => client.resource(resourcequotas).get(namespace, name),
           updateStatus: (quota) => client.resource(resourcequotas).updateStatus(quota),

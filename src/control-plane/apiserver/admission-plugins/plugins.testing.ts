@@ -25,6 +25,8 @@ export function readersOf(given: Partial<AdmissionReaders> = {}): AdmissionReade
     storageClass: () => undefined,
     storageClasses: () => [],
     ingressClasses: () => [],
+    deviceClasses: () => [],
+    resourceClaims: () => [],
     limitRanges: () => [],
     resourceQuotas: () => [],
     ...given,

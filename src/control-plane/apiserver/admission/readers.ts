@@ -13,6 +13,7 @@ import { errors } from '../../../kube/api/machinery/errors.ts';
 import type { KubeObject, Mutable } from '../../../kube/api/machinery/resource.ts';
 import type { IngressClass } from '../../../kube/api/networking/v1.gen.ts';
 import type { RuntimeClass } from '../../../kube/api/node/v1.gen.ts';
+import type { DeviceClass, ResourceClaim } from '../../../kube/api/resource/v1.gen.ts';
 import type { PriorityClass } from '../../../kube/api/scheduling/v1.gen.ts';
 import type { Workload } from '../../../kube/api/scheduling/v1alpha2.gen.ts';
 import type { CSIDriver, StorageClass } from '../../../kube/api/storage/v1.gen.ts';
@@ -36,6 +37,8 @@ export interface AdmissionReaders {
   storageClass(name: string): StorageClass | undefined;
   storageClasses(): Iterable<StorageClass>;
   ingressClasses(): Iterable<IngressClass>;
+  deviceClasses(): Iterable<DeviceClass>;
+  resourceClaims(namespace: string): Iterable<ResourceClaim>;
   limitRanges(namespace: string): Iterable<LimitRange>;
   resourceQuotas(namespace: string): Iterable<ResourceQuota>;
   /** Used after a cache miss, since a new object may not be cached yet. */

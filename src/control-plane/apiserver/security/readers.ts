@@ -12,6 +12,7 @@ import type {
 import type { KubeObject } from '../../../kube/api/machinery/resource.ts';
 import type { IngressClass } from '../../../kube/api/networking/v1.gen.ts';
 import type { RuntimeClass } from '../../../kube/api/node/v1.gen.ts';
+import type { DeviceClass, ResourceClaim } from '../../../kube/api/resource/v1.gen.ts';
 import type { PriorityClass } from '../../../kube/api/scheduling/v1.gen.ts';
 import type { Workload } from '../../../kube/api/scheduling/v1alpha2.gen.ts';
 import type { CSIDriver, StorageClass } from '../../../kube/api/storage/v1.gen.ts';
@@ -34,6 +35,8 @@ const alwaysRead: readonly ResourceRef[] = [
   ['', 'v1', 'resourcequotas'],
   ['scheduling.k8s.io', 'v1', 'priorityclasses'],
   ['node.k8s.io', 'v1', 'runtimeclasses'],
+  ['resource.k8s.io', 'v1', 'deviceclasses'],
+  ['resource.k8s.io', 'v1', 'resourceclaims'],
   ['storage.k8s.io', 'v1', 'storageclasses'],
   ['storage.k8s.io', 'v1', 'csidrivers'],
   ['networking.k8s.io', 'v1', 'ingressclasses'],
@@ -90,6 +93,8 @@ export function createReaders(objects: () => ObjectReader | undefined, clock: Pi
     storageClass: (name) => get<StorageClass>('storage.k8s.io', 'storageclasses', '', name),
     storageClasses: () => list<StorageClass>('storage.k8s.io', 'storageclasses'),
     ingressClasses: () => list<IngressClass>('networking.k8s.io', 'ingressclasses'),
+    deviceClasses: () => list<DeviceClass>('resource.k8s.io', 'deviceclasses'),
+    resourceClaims: (namespace) => list<ResourceClaim>('resource.k8s.io', 'resourceclaims', namespace),
     limitRanges: (namespace) => list<LimitRange>('', 'limitranges', namespace),
     resourceQuotas: (namespace) => list<ResourceQuota>('', 'resourcequotas', namespace),
     fresh: {

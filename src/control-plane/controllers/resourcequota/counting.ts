@@ -2,6 +2,7 @@ import type { Pod, ResourceQuotaSpec } from '../../../kube/api/core/v1.gen.ts';
 import type { ResourceList } from '../../../kube/api/helpers/pod-resources.ts';
 import type { GroupResource, KubeObject } from '../../../kube/api/machinery/resource.ts';
 import { groupResourceName } from '../../../kube/api/machinery/resource.ts';
+import type { DeviceLookup } from '../../../kube/api/quota/devices.ts';
 import { quotaCounts, quotaNameMatches, usageOf } from '../../../kube/api/quota/usage.ts';
 import {
   addQuantities,
@@ -52,7 +53,7 @@ export function limitedResources({ hard = {} }: ResourceQuotaSpec): ReadonlyMap<
 }
 
 /** A pod past its deletion grace period, as on a lost node, counts only towards count/pods. */
-const isOverdue = (object: KubeObject, now: number): boolean => now >= overdueAt(object);
+export const isOverdue = (object: KubeObject, now: number): boolean => now >= overdueAt(object);
 
 function overdueAt({ metadata: { deletionTimestamp, deletionGracePeriodSeconds } }: KubeObject): number {
   if (deletionTimestamp === undefined || deletionGracePeriodSeconds === undefined) return Number.POSITIVE_INFINITY;
@@ -79,10 +80,15 @@ function cachedUsage(resource: GroupResource, object: KubeObject): ResourceList 
 }
 
 /** An object's non-zero usage of the resources that a quota limits. */
-export function usageIn(spec: ResourceQuotaSpec, resource: GroupResource, object: KubeObject): ResourceList {
+export function usageIn(
+  spec: ResourceQuotaSpec,
+  resource: GroupResource,
+  object: KubeObject,
+  devices?: DeviceLookup,
+): ResourceList {
   if (!quotaCounts(spec, resource, object)) return {};
   const hard = spec.hard ?? {};
-  const counted = Object.entries(cachedUsage(resource, object)).filter(
+  const counted = Object.entries(devices ? usageOf(resource, object, devices) : cachedUsage(resource, object)).filter(
     ([name, quantity]) => Object.hasOwn(hard, name) && compareQuantities(quantity, '0') > 0,
   );
   return Object.fromEntries(counted);

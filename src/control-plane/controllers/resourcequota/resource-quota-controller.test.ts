@@ -12,6 +12,7 @@ import {
   secrets,
   services,
 } from '../../../kube/api/core/v1.gen.ts';
+import { deviceclasses, resourceclaims } from '../../../kube/api/resource/v1.gen.ts';
 import { CHARGE_MS } from './charges.ts';
 import { startResourceQuotaController } from './resource-quota-controller.ts';
 
@@ -241,4 +242,35 @@ test('recounts usage after a restart and despite failed requests', async () => {
   cluster.failures = 0;
   await cluster.advance(10 * 60_000);
   expect(await used()).toEqual({ configmaps: '2' });
+});
+
+test("counts a claim's devices as the extended resource of their class, unless its pod has been charged", async () => {
+  const [gpus, implicit] = ['requests.example.com/gpu', 'requests.deviceclass.resource.kubernetes.io/gpu'];
+  const claim = (name: string, count: number, metadata: object = {}) =>
+    cluster.create(resourceclaims, {
+      metadata: { name, ...metadata },
+      spec: { devices: { requests: [{ name: 'r', exactly: { deviceClassName: 'gpu', count } }] } },
+    });
+  await limit({ [gpus]: '5', [implicit]: '9' });
+  await claim('own', 1);
+  expect(await used()).toEqual({ [gpus]: '0', [implicit]: '0' });
+  await cluster.create(deviceclasses, { metadata: { name: 'gpu' }, spec: { extendedResourceName: 'example.com/gpu' } });
+  expect(await used()).toEqual({ [gpus]: '1', [implicit]: '1' });
+
+  const containers = [{ name: 'c', image: 'i', resources: { limits: { 'example.com/gpu': '2' } } }];
+  const { uid } = (await pod('p', {}, { containers })).metadata;
+  const ofPod = {
+    annotations: { 'resource.kubernetes.io/extended-resource-claim': 'true' },
+    ownerReferences: [{ apiVersion: 'v1', kind: 'Pod', name: 'p', uid, controller: true }],
+  };
+  await claim('first', 2, ofPod);
+  expect(await used()).toEqual({ [gpus]: '3', [implicit]: '3' });
+  await claim('second', 2, ofPod);
+  await expect(claim('more', 1)).rejects.toThrow(`exceeded quota: q, requested: ${gpus}=1, used: ${gpus}=5`);
+  await cluster.restart();
+  expect(await used()).toEqual({ [gpus]: '5', [implicit]: '5' });
+
+  await cluster.client.resource(resourceclaims).delete(NAMESPACE, 'own');
+  await cluster.advance(CHARGE_MS);
+  expect(await used()).toEqual({ [gpus]: '4', [implicit]: '4' });
 });

@@ -1,6 +1,8 @@
-import { type ResourceQuota, resourcequotas } from '../../../kube/api/core/v1.gen.ts';
+import { pods, type ResourceQuota, resourcequotas } from '../../../kube/api/core/v1.gen.ts';
+import { addResources } from '../../../kube/api/helpers/pod-resources.ts';
 import { isNotFound } from '../../../kube/api/machinery/errors.ts';
 import { type GroupResource, groupResourceName, type KubeObject } from '../../../kube/api/machinery/resource.ts';
+import { deviceclasses, resourceclaims } from '../../../kube/api/resource/v1.gen.ts';
 import type { ResourceEventHandler } from '../../../kube/client/informer.ts';
 import { keyOf, splitKey } from '../../../kube/client/store.ts';
 import type { WorkQueue } from '../../../kube/client/work-queue.ts';
@@ -12,8 +14,12 @@ import { statusSyncInterval } from '../shared/sync-intervals.ts';
 import { PendingCharges } from './charges.ts';
 import { Counters } from './counters.ts';
 import { limitedResources, sameResources, totalUsage, untilOverdue, usageIn } from './counting.ts';
+import { deviceLookup, sharedNames, sharedUsage } from './device-usage.ts';
 
 const WORKERS = 5;
+
+/** Undefined if they cannot be listed yet. */
+type Objects = readonly KubeObject[] | undefined;
 
 /**
  * Maintains the status of ResourceQuotas. Admission only adds to the usage; this controller recounts, which releases
@@ -23,10 +29,35 @@ const WORKERS = 5;
 export function startResourceQuotaController(context: ControllerContext): ControllerHandle {
   const { client, clock } = context;
   const quotas = context.informers.informer(resourcequotas);
+  const classes = context.informers.informer(deviceclasses);
   const catalog = new ResourceCatalog(context);
   /** By the quotas' uids. */
   const charges = new Map<string, PendingCharges>();
   let source: Counters | undefined;
+
+  const isShared = ({ spec }: ResourceQuota) => sharedNames(spec, classes.store.list()).length > 0;
+
+  const resourcesOf = (quota: ResourceQuota): GroupResource[] =>
+    [...limitedResources(quota.spec).values()].map(({ resource }) => resource);
+
+  const counts = (quota: ResourceQuota, resource: GroupResource): boolean =>
+    limitedResources(quota.spec).has(groupResourceName(resource)) || (is(resource, resourceclaims) && isShared(quota));
+
+  /** One object's usage, as admission has charged it. */
+  function usageFor(quota: ResourceQuota, resource: GroupResource, object: KubeObject) {
+    if (!is(resource, resourceclaims) || !isShared(quota)) return usageIn(quota.spec, resource, object);
+    const cached = (type: GroupResource) => source?.objects(type, quota.metadata.namespace ?? '') ?? [];
+    const devices = deviceLookup(classes.store.list(), cached(resourceclaims), cached(pods), clock.now());
+    return usageIn(quota.spec, resource, object, devices);
+  }
+
+  /** The usage of a resource's objects. That of pods includes what claims use of the same names. Undefined if unknown. */
+  function total(quota: ResourceQuota, resource: GroupResource, objects: Objects, claims: Objects, now: number) {
+    if (!objects || !claims) return undefined;
+    const own = totalUsage(quota.spec, resource, objects, now);
+    if (claims.length === 0) return own;
+    return addResources(own, sharedUsage(quota.spec, deviceLookup(classes.store.list(), claims, objects, now)));
+  }
 
   function chargesOf({ metadata: { uid } }: ResourceQuota): PendingCharges {
     const known = charges.get(uid);
@@ -51,7 +82,7 @@ export function startResourceQuotaController(context: ControllerContext): Contro
         onAdd(object, initial) {
           if (initial) return;
           for (const quota of counting(resource, object.metadata.namespace)) {
-            const usage = usageIn(quota.spec, resource, object);
+            const usage = usageFor(quota, resource, object);
             if (Object.keys(usage).length === 0) continue;
             const revision = Number(object.metadata.resourceVersion);
             if (!chargesOf(quota).arrive(usage, revision, clock.now())) queue.add(keyOf(quota));
@@ -59,14 +90,14 @@ export function startResourceQuotaController(context: ControllerContext): Contro
         },
         onUpdate(before, object) {
           for (const quota of counting(resource, object.metadata.namespace)) {
-            const same = sameResources(usageIn(quota.spec, resource, before), usageIn(quota.spec, resource, object));
+            const same = sameResources(usageFor(quota, resource, before), usageFor(quota, resource, object));
             if (!same) queue.add(keyOf(quota));
             else recountWhenOverdue(keyOf(quota), [object], queue);
           }
         },
         onDelete(object) {
           for (const quota of counting(resource, object.metadata.namespace)) {
-            if (Object.keys(usageIn(quota.spec, resource, object)).length > 0) queue.add(keyOf(quota));
+            if (Object.keys(usageFor(quota, resource, object)).length > 0) queue.add(keyOf(quota));
           }
         },
       }),
@@ -80,10 +111,16 @@ export function startResourceQuotaController(context: ControllerContext): Contro
       const resources = new Map<string, GroupResource>();
       for (const quota of quotas.store.list()) {
         for (const resource of resourcesOf(quota)) resources.set(groupResourceName(resource), resource);
+        if (isShared(quota)) resources.set(groupResourceName(resourceclaims), resourceclaims);
       }
       counters.sync(resources.values());
     };
+    const classChanged = () => {
+      wanted();
+      for (const quota of quotas.store.list()) queue.add(keyOf(quota));
+    };
     return [
+      classes.addHandler({ onAdd: classChanged, onUpdate: classChanged, onDelete: classChanged }),
       quotas.addHandler({
         onAdd(quota) {
           wanted();
@@ -132,16 +169,22 @@ export function startResourceQuotaController(context: ControllerContext): Contro
       if (!objects) continue;
       recountWhenOverdue(key, objects, queue);
       queue.pause(key, statusSyncInterval(objects.length));
-      let counted = totalUsage(quota.spec, resource, objects, now);
+      const withClaims = is(resource, pods) && isShared(quota);
+      let counted = total(quota, resource, objects, withClaims ? source?.objects(resourceclaims, namespace) : [], now);
       const frees = ([limited, quantity]: [string, string]) =>
         compareQuantities(corrected(used[limited], quantity, pending[limited]), used[limited] ?? '0') < 0;
       // Confirm a decrease with a live list: a lagging or newly synced cache would free quota that is in use.
-      if (Object.entries(counted).some(frees)) {
+      if (Object.entries(counted ?? {}).some(frees)) {
         const live = await source?.liveObjects(resource, namespace);
-        if (!live) continue;
-        counted = totalUsage(quota.spec, resource, live, now);
+        counted = total(
+          quota,
+          resource,
+          live,
+          withClaims ? await source?.liveObjects(resourceclaims, namespace) : [],
+          now,
+        );
       }
-      for (const [limited, quantity] of Object.entries(counted)) {
+      for (const [limited, quantity] of Object.entries(counted ?? {})) {
         used[limited] = corrected(used[limited], quantity, pending[limited]);
       }
     }
@@ -158,7 +201,7 @@ export function startResourceQuotaController(context: ControllerContext): Contro
   return startReconciler(context, {
     name: 'resource_quota_controller',
     workers: WORKERS,
-    waitFor: [quotas, catalog],
+    waitFor: [quotas, classes, catalog],
     // Only a recount shows whether the usage is right.
     isUnfinished(key) {
       const { namespace, name } = splitKey(key);
@@ -176,8 +219,4 @@ function corrected(before: string | undefined, counted: string, pending: string 
   return compareQuantities(before, expected) < 0 ? before : expected;
 }
 
-const resourcesOf = ({ spec }: ResourceQuota): GroupResource[] =>
-  [...limitedResources(spec).values()].map(({ resource }) => resource);
-
-const counts = ({ spec }: ResourceQuota, resource: GroupResource): boolean =>
-  limitedResources(spec).has(groupResourceName(resource));
+const is = (a: GroupResource, b: GroupResource): boolean => a.group === b.group && a.resource === b.resource;

@@ -13,6 +13,7 @@ import { storageClassOf } from '../helpers/storage-class.ts';
 import { type GroupResource, groupResourceName, type KubeObject } from '../machinery/resource.ts';
 import type { ResourceClaim } from '../resource/v1.gen.ts';
 import { isNative } from '../validation/resources.ts';
+import { chargedPod, type DeviceLookup, extendedNames, implicitDevices, isSharedWithClaims } from './devices.ts';
 import { chargedTotals } from './resizing.ts';
 import { isInScope, requirementsOf } from './scopes.ts';
 
@@ -26,7 +27,6 @@ const aliased: ReadonlySet<string> = new Set('configmaps replicationcontrollers 
 
 const storageClass = '.storageclass.storage.k8s.io/';
 const deviceClass = '.deviceclass.resource.k8s.io/devices';
-const implicitDevices = 'requests.deviceclass.resource.kubernetes.io/';
 /** Maximum devices per claim. */
 const mostDevices = 32;
 
@@ -49,12 +49,12 @@ export const isIgnored = (group: string, resource: string): boolean =>
 
 const countName = (resource: GroupResource): string => `count/${groupResourceName(resource)}`;
 
-/** An object's usage by quota resource name ("pods", "requests.cpu", "count/deployments.apps"). */
-export function usageOf(resource: GroupResource, object: KubeObject): ResourceList {
+/** An object's usage by quota resource name ("pods", "requests.cpu", "count/deployments.apps"). Without `devices`, a claim uses no extended resources. */
+export function usageOf(resource: GroupResource, object: KubeObject, devices?: DeviceLookup): ResourceList {
   const usage: Record<string, string> = { [countName(resource)]: '1' };
   const name = resource.resource;
   if (resource.group === 'resource.k8s.io' && name === 'resourceclaims')
-    Object.assign(usage, deviceUsage(object as ResourceClaim));
+    Object.assign(usage, deviceUsage(object as ResourceClaim, devices));
   if (resource.group !== '') return usage;
   if (aliased.has(name)) usage[name] = '1';
   // The resource determines the type.
@@ -65,9 +65,10 @@ export function usageOf(resource: GroupResource, object: KubeObject): ResourceLi
 }
 
 /** Whether a quota resource name applies to objects of the resource. */
-export function quotaNameMatches(name: string, resource: GroupResource): boolean {
+export function quotaNameMatches(name: string, resource: GroupResource, devices?: DeviceLookup): boolean {
   if (name === countName(resource)) return true;
-  if (resource.group === 'resource.k8s.io' && resource.resource === 'resourceclaims') return name.endsWith(deviceClass);
+  if (resource.group === 'resource.k8s.io' && resource.resource === 'resourceclaims')
+    return name.endsWith(deviceClass) || isSharedWithClaims(name, devices?.classes() ?? []);
   if (resource.group !== '') return false;
   switch (resource.resource) {
     case 'pods':
@@ -147,12 +148,12 @@ function wholeUnits(quantity: string): string {
   return compareQuantities(whole, quantity) === 0 ? quantity : formatQuantity(whole);
 }
 
-function deviceUsage({ spec }: ResourceClaim): Record<string, string> {
+function deviceUsage(claim: ResourceClaim, lookup: DeviceLookup | undefined): Record<string, string> {
   const devices = new Map<string, number>();
   const add = (className: string, count: number) => devices.set(className, (devices.get(className) ?? 0) + count);
   const countOf = ({ allocationMode, count }: { readonly allocationMode?: string; readonly count?: number }): number =>
     allocationMode === 'All' ? mostDevices : (count ?? 0);
-  for (const { exactly, firstAvailable = [] } of spec.devices?.requests ?? []) {
+  for (const { exactly, firstAvailable = [] } of claim.spec.devices?.requests ?? []) {
     if (firstAvailable.length > 0) {
       // Only one alternative is allocated, so charge the largest per device class.
       const most = new Map<string, number>();
@@ -163,7 +164,20 @@ function deviceUsage({ spec }: ResourceClaim): Record<string, string> {
       add(exactly.deviceClassName, countOf(exactly));
     }
   }
-  return Object.fromEntries([...devices].map(([className, count]) => [className + deviceClass, String(count)]));
+  const usage = Object.fromEntries([...devices].map(([className, count]) => [className + deviceClass, String(count)]));
+  return lookup ? { ...usage, ...extendedUsage(claim, devices, lookup) } : usage;
+}
+
+/** `devices` has the claim's count by class. What its pod has been charged is not charged again. */
+function extendedUsage(claim: ResourceClaim, devices: ReadonlyMap<string, number>, lookup: DeviceLookup): ResourceList {
+  const counts = new Map<string, number>();
+  for (const one of lookup.classes())
+    for (const name of extendedNames(one))
+      counts.set(name, (counts.get(name) ?? 0) + (devices.get(one.metadata.name) ?? 0));
+  const pod = counts.size > 0 ? chargedPod(claim, lookup) : undefined;
+  const paid = pod ? podUsage(pod) : {};
+  const left = [...counts].map(([name, count]) => [name, count - Number(quantityValue(paid[name] ?? '0'))] as const);
+  return Object.fromEntries(left.flatMap(([name, count]) => (count > 0 ? [[name, String(count)]] : [])));
 }
 
 /** Whether an object matches all of a quota's scopes. */

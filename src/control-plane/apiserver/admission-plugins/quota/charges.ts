@@ -1,6 +1,7 @@
 import type { Pod, ResourceQuota } from '../../../../kube/api/core/v1.gen.ts';
 import { quantityOf, type ResourceList } from '../../../../kube/api/helpers/pod-resources.ts';
 import type { GroupResource } from '../../../../kube/api/machinery/resource.ts';
+import type { DeviceLookup } from '../../../../kube/api/quota/devices.ts';
 import { isTerminating } from '../../../../kube/api/quota/scopes.ts';
 import {
   describeResources,
@@ -56,19 +57,27 @@ export function isNeutralPodUpdate(request: AdmissionRequest): boolean {
 }
 
 /** The entries of a quota's limits that apply to the request's object; none if it is outside the quota's scopes. */
-export function limitsOn(request: AdmissionRequest, { spec, status }: ResourceQuota): readonly string[] {
+export function limitsOn(
+  request: AdmissionRequest,
+  { spec, status }: ResourceQuota,
+  devices: DeviceLookup,
+): readonly string[] {
   const resource = groupResourceOf(request);
-  const names = Object.keys(status?.hard ?? {}).filter((name) => quotaNameMatches(name, resource));
+  const names = Object.keys(status?.hard ?? {}).filter((name) => quotaNameMatches(name, resource, devices));
   return names.length > 0 && quotaCounts(spec, resource, objectOf(request)) ? names.sort() : [];
 }
 
 /** The request's usage increase per resource. An old object outside `quota`'s scopes has not been charged to it. */
-export function increaseOf(request: AdmissionRequest, quota?: ResourceQuota): ResourceList {
+export function increaseOf(
+  request: AdmissionRequest,
+  quota: ResourceQuota | undefined,
+  devices: DeviceLookup,
+): ResourceList {
   const resource = groupResourceOf(request);
   const old = request.oldObject;
-  const paid = old && (!quota || quotaCounts(quota.spec, resource, old)) ? usageOf(resource, old) : {};
+  const paid = old && (!quota || quotaCounts(quota.spec, resource, old)) ? usageOf(resource, old, devices) : {};
   const increase: Record<string, string> = {};
-  for (const [name, amount] of Object.entries(usageOf(resource, objectOf(request)))) {
+  for (const [name, amount] of Object.entries(usageOf(resource, objectOf(request), devices))) {
     // Admission runs before some validation, and a negative amount would free quota.
     if (compareQuantities(amount, '0') < 0)
       throw admissionForbidden(request, `quota usage is negative for resource(s): ${name}`);
@@ -80,8 +89,12 @@ export function increaseOf(request: AdmissionRequest, quota?: ResourceQuota): Re
 }
 
 /** The quota with the request's usage added, or undefined if it adds none. Throws 403 if the quota forbids the request. */
-export function charge(request: AdmissionRequest, quota: ResourceQuota): ResourceQuota | undefined {
-  const limits = limitsOn(request, quota);
+export function charge(
+  request: AdmissionRequest,
+  quota: ResourceQuota,
+  devices: DeviceLookup,
+): ResourceQuota | undefined {
+  const limits = limitsOn(request, quota, devices);
   if (limits.length === 0) return undefined;
   const { name } = quota.metadata;
   const { hard = {}, used = {} } = quota.status ?? {};
@@ -92,7 +105,7 @@ export function charge(request: AdmissionRequest, quota: ResourceQuota): Resourc
   if (limits.some((limit) => quantityOf(used, limit) === undefined))
     throw admissionForbidden(request, `status unknown for quota: ${name}, resources: ${limits.join(',')}`);
 
-  const lines = Object.entries(increaseOf(request, quota))
+  const lines = Object.entries(increaseOf(request, quota, devices))
     .filter(([resource]) => Object.hasOwn(hard, resource))
     .map(([resource, requested]) => {
       const [current, limited] = [quantityOf(used, resource) ?? '0', quantityOf(hard, resource) ?? '0'];

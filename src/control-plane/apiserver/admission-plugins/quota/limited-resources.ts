@@ -1,5 +1,6 @@
 import type { ResourceQuota } from '../../../../kube/api/core/v1.gen.ts';
 import { errors } from '../../../../kube/api/machinery/errors.ts';
+import type { DeviceLookup } from '../../../../kube/api/quota/devices.ts';
 import { isInScope, requirementsOf, type ScopeRequirement } from '../../../../kube/api/quota/scopes.ts';
 import { usageOf } from '../../../../kube/api/quota/usage.ts';
 import { compareQuantities } from '../../../../kube/schema/scalars/quantity.ts';
@@ -13,17 +14,18 @@ export function requireCoveringQuota(
   request: AdmissionRequest,
   quotas: readonly ResourceQuota[],
   limited: readonly LimitedResource[],
+  devices: DeviceLookup,
 ): void {
-  const applying = quotas.filter((quota) => limitsOn(request, quota).length > 0);
-  if ([undefined, ...applying].every((quota) => Object.keys(increaseOf(request, quota)).length === 0)) return;
+  const applying = quotas.filter((quota) => limitsOn(request, quota, devices).length > 0);
+  if ([undefined, ...applying].every((quota) => Object.keys(increaseOf(request, quota, devices)).length === 0)) return;
   const resource = groupResourceOf(request);
   const object = objectOf(request);
 
   const patterns = limited
     .filter((entry) => (entry.apiGroup ?? '') === resource.group && entry.resource === resource.resource)
     .flatMap(({ matchContains = [] }) => matchContains);
-  const covered = applying.flatMap((quota) => limitsOn(request, quota));
-  const uncovered = Object.entries(usageOf(resource, object))
+  const covered = applying.flatMap((quota) => limitsOn(request, quota, devices));
+  const uncovered = Object.entries(usageOf(resource, object, devices))
     .filter(([name, amount]) => compareQuantities(amount, '0') > 0 && !covered.includes(name))
     .flatMap(([name]) => (patterns.some((pattern) => name.includes(pattern)) ? [name] : []));
   if (uncovered.length > 0)

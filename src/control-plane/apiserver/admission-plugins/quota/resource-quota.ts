@@ -1,5 +1,6 @@
 import type { ResourceQuota } from '../../../../kube/api/core/v1.gen.ts';
 import { errors, isConflict, isNotFound } from '../../../../kube/api/machinery/errors.ts';
+import type { DeviceLookup } from '../../../../kube/api/quota/devices.ts';
 import { isIgnored } from '../../../../kube/api/quota/usage.ts';
 import { retryOnConflict } from '../../../../kube/client/retry.ts';
 import { KeyedLock } from '../../../../lib/async/keyed-lock.ts';
@@ -26,7 +27,7 @@ const MAX_ATTEMPTS = 5;
  * https://kubernetes.io/docs/concepts/policy/resource-quotas/
  */
 export function resourceQuota(
-  readers: Pick<AdmissionReaders, 'resourceQuotas'>,
+  readers: Pick<AdmissionReaders, 'resourceQuotas' | 'deviceClasses' | 'resourceClaims' | 'pod'>,
   writer: QuotaWriter,
   limited: readonly LimitedResource[] = [],
 ): AdmissionPlugin {
@@ -42,18 +43,25 @@ export function resourceQuota(
       return own && Number(own.metadata.resourceVersion) > Number(cached.metadata.resourceVersion) ? own : cached;
     });
 
+  const devicesOf = ({ target: { namespace } }: AdmissionRequest): DeviceLookup => ({
+    classes: () => readers.deviceClasses(),
+    claims: () => readers.resourceClaims(namespace),
+    pod: (name) => readers.pod(namespace, name),
+  });
+
   /** Checks every quota before any is written, so that a rejected request leaves no charge behind. */
   function chargeAll(request: AdmissionRequest): readonly ResourceQuota[] {
     const quotas = quotasIn(request.target.namespace);
-    const charged = quotas.flatMap((quota) => charge(request, quota) ?? []);
-    if (limited.length > 0) requireCoveringQuota(request, quotas, limited);
+    const charged = quotas.flatMap((quota) => charge(request, quota, devicesOf(request)) ?? []);
+    if (limited.length > 0) requireCoveringQuota(request, quotas, limited, devicesOf(request));
     return charged;
   }
 
   async function record(request: AdmissionRequest, charged: ResourceQuota): Promise<void> {
     const { name, uid } = charged.metadata;
     const write = async (attempt: number) => {
-      const quota = attempt === 1 ? charged : charge(request, await writer.get(request.target.namespace, name));
+      const quota =
+        attempt === 1 ? charged : charge(request, await writer.get(request.target.namespace, name), devicesOf(request));
       if (quota) written.set(uid, await writer.updateStatus(quota));
     };
     await retryOnConflict(write, { attempts: MAX_ATTEMPTS }).catch((error: unknown) => {
@@ -69,7 +77,10 @@ export function resourceQuota(
       const { namespace, resource } = request.target;
       if (namespace === '' || resource.data.kind === 'Namespace' || isNeutralPodUpdate(request)) return;
       // Most requests are subject to no quota, and need no lock.
-      if (request.dryRun || quotasIn(namespace).every((quota) => limitsOn(request, quota).length === 0)) {
+      if (
+        request.dryRun ||
+        quotasIn(namespace).every((quota) => limitsOn(request, quota, devicesOf(request)).length === 0)
+      ) {
         if (request.dryRun || limited.length > 0) chargeAll(request);
         return;
       }

@@ -1,0 +1,39 @@
+import { type Pod, pods, type ResourceQuotaSpec } from '../../../kube/api/core/v1.gen.ts';
+import { addResources, type ResourceList } from '../../../kube/api/helpers/pod-resources.ts';
+import type { KubeObject } from '../../../kube/api/machinery/resource.ts';
+import { type DeviceLookup, isSharedWithClaims } from '../../../kube/api/quota/devices.ts';
+import { type DeviceClass, type ResourceClaim, resourceclaims } from '../../../kube/api/resource/v1.gen.ts';
+import { isOverdue, usageIn } from './counting.ts';
+
+const isPod = (object: KubeObject): object is Pod => object.kind === pods.kind;
+const isClaim = (object: KubeObject): object is ResourceClaim => object.kind === resourceclaims.kind;
+
+/** The names in a quota that both pods and ResourceClaims use. */
+export const sharedNames = ({ hard = {} }: ResourceQuotaSpec, classes: readonly DeviceClass[]): string[] =>
+  Object.keys(hard).filter((name) => isSharedWithClaims(name, classes));
+
+export function deviceLookup(
+  classes: readonly DeviceClass[],
+  claims: readonly KubeObject[],
+  allPods: readonly KubeObject[],
+  now: number,
+): DeviceLookup {
+  let byName: ReadonlyMap<string, KubeObject> | undefined;
+  return {
+    classes: () => classes,
+    claims: () => claims.filter(isClaim),
+    pod(name) {
+      byName ??= new Map(allPods.map((pod) => [pod.metadata.name, pod]));
+      const pod = byName.get(name);
+      return pod && isPod(pod) && !isOverdue(pod, now) ? pod : undefined;
+    },
+  };
+}
+
+/** What a namespace's claims add to its pods' usage. */
+export function sharedUsage(spec: ResourceQuotaSpec, lookup: DeviceLookup): ResourceList {
+  const names = sharedNames(spec, [...lookup.classes()]);
+  let total: ResourceList = {};
+  for (const claim of lookup.claims()) total = addResources(total, usageIn(spec, resourceclaims, claim, lookup));
+  return Object.fromEntries(Object.entries(total).filter(([name]) => names.includes(name)));
+}
