@@ -101,11 +101,11 @@ async function announce(spec: object): Promise<void> {
 }
 
 /** A bound claim and its volume. */
-async function persistent(spec: object = {}): Promise<void> {
+async function persistent(spec: object = {}, mode: 'ReadWriteOnce' | 'ReadWriteMany' = 'ReadWriteOnce'): Promise<void> {
   const claims = fixture.client.resource(persistentvolumeclaims);
   const claim = await claims.create('default', {
     metadata: { name: 'data' },
-    spec: { volumeName: 'pv', accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } },
+    spec: { volumeName: 'pv', accessModes: [mode], resources: { requests: { storage: '1Gi' } } },
   });
   await claims.updateStatus({ ...claim, status: { phase: 'Bound', capacity: { storage: '1Gi' } } });
   await fixture.client.resource(persistentvolumes).create('', {
@@ -599,6 +599,29 @@ describe('a persistent volume', () => {
     await unmounted;
     expect(driver.take()).toEqual(['unpublish']);
   });
+
+  it.each([
+    ['ReadWriteMany', {}, ['expand']],
+    ['ReadWriteMany', { 'volume.kubernetes.io/node-expansion-not-required': 'true' }, []],
+    ['ReadWriteOnce', {}, []],
+  ] as const)(
+    'with %s and the annotations %j gets %j after its claim has grown elsewhere',
+    async (mode, annotations, calls) => {
+      await announce({ attachRequired: false });
+      await persistent({}, mode);
+      const driver = await register({ capabilities: ['EXPAND_VOLUME'] });
+      await mount(pod('a'));
+      const capacity = { storage: '2Gi' };
+      const claims = fixture.client.resource(persistentvolumeclaims);
+      await fixture.client.resource(persistentvolumes).patch('', 'pv', { type: 'merge', body: { spec: { capacity } } });
+      await claims.patch('default', 'data', { type: 'merge', body: { metadata: { annotations } } });
+      const body = { status: { capacity } };
+      const grown = await claims.patch('default', 'data', { type: 'merge', body }, { subresource: 'status' });
+      for (const uid of ['b', 'c']) await mount(pod(uid));
+      expect(driver.take()).toEqual(['publish', 'publish', ...calls, 'publish']);
+      expect(await claims.get('default', 'data')).toEqual(grown);
+    },
+  );
 
   it('is expanded online', async () => {
     await announce({ attachRequired: false });

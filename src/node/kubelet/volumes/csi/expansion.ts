@@ -23,6 +23,7 @@ const resizeConditions: ReadonlySet<string> = new Set([
   'ControllerResizeError',
   'NodeResizeError',
 ]);
+const NOT_REQUIRED = 'volume.kubernetes.io/node-expansion-not-required';
 const infeasible: ReadonlySet<string> = new Set(['InvalidArgument', 'OutOfRange', 'NotFound']);
 
 export interface ExpansionOptions {
@@ -42,19 +43,34 @@ export function needsExpansion({ persistent, readOnly }: CsiSource): boolean {
 }
 
 /**
- * Expands a volume in use, and reports the result in the claim's status and in events. Never rejects, because the pod
- * can run with the old size.
+ * Whether another node has finished the expansion of a shared volume, of which this node still has `sizeHere`. Each node
+ * must expand it, unless the resizer says that the driver needs no such call.
+ */
+export function lagsBehind({ persistent, readOnly }: CsiSource, sizeHere: string): boolean {
+  if (!persistent || readOnly) return false;
+  const { metadata, spec, status } = persistent.claim;
+  if (!spec.accessModes?.includes('ReadWriteMany') || metadata.annotations?.[NOT_REQUIRED] !== undefined) return false;
+  const size = storageOf(persistent.volume.spec.capacity);
+  const isFinished =
+    !status.allocatedResourceStatuses?.storage && compareQuantities(storageOf(status.capacity), size) >= 0;
+  return isFinished && compareQuantities(size, sizeHere) > 0;
+}
+
+/**
+ * Expands a volume in use, and reports the result in events and in the claim's status, unless that is finished. Returns
+ * whether it succeeded. Never rejects, because the pod can run with the old size.
  * https://kubernetes.io/docs/concepts/storage/persistent-volumes/#expanding-persistent-volumes-claims
  */
 export async function expandVolume(
   { client, recorder, nodeName, clock }: ExpansionOptions,
   pod: Pod,
-  { name, persistent }: CsiSource,
+  source: CsiSource,
   expand: () => Promise<void>,
-): Promise<void> {
-  if (!persistent) return;
+): Promise<boolean> {
+  const { name, persistent } = source;
+  if (!persistent) return false;
   const { claim, volume } = persistent;
-  const writeStatus = (status: object) => patchStatus(client, claim, status);
+  const writeStatus = async (status: object) => needsExpansion(source) && patchStatus(client, claim, status);
   const { conditions = [] } = claim.status ?? {};
   try {
     await writeStatus({ allocatedResourceStatuses: { storage: 'NodeResizeInProgress' } });
@@ -66,11 +82,12 @@ export async function expandVolume(
     });
     const message = `MountVolume.NodeExpandVolume succeeded for volume ${quote(name)} ${nodeName}`;
     for (const object of [pod, claim]) recorder.event(object, 'Normal', 'FileSystemResizeSuccessful', message);
+    return true;
   } catch (error) {
     const why = `Expander.NodeExpand failed to expand the volume : ${rpcMessage(error)}`;
     const failure = new VolumeError('NodeExpandVolume.NodeExpandVolume', name, why);
     recorder.event(pod, 'Warning', 'VolumeResizeFailed', failure.message);
-    if (!isFinal(error)) return;
+    if (!isFinal(error)) return false;
     // The resizer ignores a changed request while the node is in progress, so the node has to hand the claim back.
     const isAbandoned = infeasible.has(error.code) || hasNewRequest(claim);
     const failed: PersistentVolumeClaimCondition = {
@@ -83,6 +100,7 @@ export async function expandVolume(
       conditions: [...conditions.filter(({ type }) => type !== failed.type), failed],
       ...(isAbandoned && { allocatedResourceStatuses: { storage: 'NodeResizeInfeasible' } }),
     }).catch(() => {}); // already reported as an event; the next attempt writes it again
+    return false;
   }
 }
 

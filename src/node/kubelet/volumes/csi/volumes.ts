@@ -1,6 +1,7 @@
 import { mkdir, rmdir } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import type { Pod } from '../../../../kube/api/core/v1.gen.ts';
+import { storageOf } from '../../../../kube/api/helpers/persistent-volumes.ts';
 import { attachmentName } from '../../../../kube/api/helpers/volume-attachments.ts';
 import type { Client } from '../../../../kube/client/client.ts';
 import type { EventRecorder } from '../../../../kube/client/recorder.ts';
@@ -8,6 +9,7 @@ import { quantityUnits } from '../../../../kube/schema/scalars/quantity.ts';
 import type { Clock } from '../../../../lib/async/clock.ts';
 import { KeyedLock } from '../../../../lib/async/keyed-lock.ts';
 import { untilAborted } from '../../../../lib/async/until-aborted.ts';
+import { getOrCreate } from '../../../../lib/collections/get-or-create.ts';
 import type { Logger } from '../../../../lib/log.ts';
 import { rpcMessage } from '../../../container-runtime/util/rpc-error.ts';
 import { podUid } from '../../container/pod.ts';
@@ -19,7 +21,7 @@ import { ServiceAccountTokens } from '../util/tokens.ts';
 import type { VolumeUsage } from '../util/volume-usage.ts';
 import { type Attachments, NotAttachedError } from './attachment.ts';
 import { type CsiDriver, isFinal } from './driver.ts';
-import { expandVolume, needsExpansion } from './expansion.ts';
+import { expandVolume, lagsBehind, needsExpansion } from './expansion.ts';
 import type { CsiPaths } from './paths.ts';
 import { driverObject, podInfo, secretData } from './pod-info.ts';
 import { type VolumeRecord, type VolumeRecords, volumeKey } from './records.ts';
@@ -65,6 +67,8 @@ export class CsiVolumes {
   readonly #published = new Map<string, boolean>();
   /** Staging and target paths at which no call can have had an effect. Those of an earlier agent are never among them. */
   readonly #untouched = new Set<string>();
+  /** By staging path: the size that a volume has on this node. */
+  readonly #sizes = new Map<string, string>();
   readonly #unstaging: Unstaging;
 
   constructor(options: CsiVolumesOptions) {
@@ -97,7 +101,7 @@ export class CsiVolumes {
     const update = async () => {
       if (this.#published.get(path) ?? true) await this.#setUp(pod, source, path, signal);
       const canGrow = !!source.persistent && (await this.#driver(source.driver).capabilities()).has('EXPAND_VOLUME');
-      if (canGrow && needsExpansion(source)) await this.#serialize(source, () => this.#grow(pod, source, path));
+      if (canGrow) await this.#growIfDue(pod, source, path);
       return canGrow;
     };
     // An abandoned call keeps the volume's lock, so the unmount still runs after it.
@@ -326,6 +330,7 @@ export class CsiVolumes {
     const driver = mayBeStaged ? this.#driver(driverName) : await this.#driverBehind(driverName, path);
     // A call that fails may have unstaged the volume all the same, so the next pod must stage it again.
     this.#staged.delete(path);
+    this.#sizes.delete(path);
     if ((await driver?.capabilities())?.has('STAGE_UNSTAGE_VOLUME')) await driver?.unstage(volumeHandle, path);
     await removeEmpty(path);
     if (volumeMode !== 'Block') await removeEmpty(dirname(path));
@@ -335,7 +340,17 @@ export class CsiVolumes {
     this.#untouched.delete(path);
   }
 
-  #grow(pod: Pod, source: CsiSource, path: string): Promise<void> {
+  async #growIfDue(pod: Pod, source: CsiSource, path: string): Promise<void> {
+    const { driver, handle, isBlock, name, persistent } = source;
+    const staging = this.#options.paths.staging(driver, handle, name, isBlock);
+    const sizeHere = getOrCreate(this.#sizes, staging, () => storageOf(persistent?.claim.status.capacity));
+    if (!needsExpansion(source) && !lagsBehind(source, sizeHere)) return;
+    await this.#serialize(source, async () => {
+      if (await this.#grow(pod, source, path)) this.#sizes.set(staging, storageOf(persistent?.volume.spec.capacity));
+    });
+  }
+
+  #grow(pod: Pod, source: CsiSource, path: string): Promise<boolean> {
     const { client, paths } = this.#options;
     const { driver: driverName, expandSecret, handle, isBlock, name, persistent } = source;
     const capacity = persistent?.volume.spec.capacity?.storage ?? '0';
