@@ -66,4 +66,4 @@ export { systemMounter } from './volumes/util/mounter.ts';
 export { createVolumeManager } from './volumes/volume-manager.ts';
 
 export const loadKubeletReadSimulation = () => import('./simulated/read-simulation.ts');
-export { nodeReference } from './node/node-status.ts';
+export { nodeReference } from './util/node-reference.ts';

@@ -25,13 +25,13 @@ import { AllocatableEnforcer } from './node/allocatable-enforcer.ts';
 import { observations, pidCapacity } from './node/machine.ts';
 import { NodeAgent } from './node/node-agent.ts';
 import { NodeObserver } from './node/node-observer.ts';
-import { nodeReference } from './node/node-status.ts';
 import { trimSharedCache } from './shared-image-cache.ts';
 import { Logind } from './shutdown/logind.ts';
 import { ShutdownManager } from './shutdown/manager.ts';
 import { shutdownStages } from './shutdown/stages.ts';
 import { terminateAndWait } from './shutdown/terminate-pod.ts';
 import { corruptionReporter } from './util/corrupted-checkpoint.ts';
+import { nodeReference } from './util/node-reference.ts';
 import { ServiceAccountTokens } from './volumes/util/tokens.ts';
 
 const DEFAULT_PORT = 10250;

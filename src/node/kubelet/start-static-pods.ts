@@ -2,12 +2,12 @@ import type { Pod } from '../../kube/api/core/v1.gen.ts';
 import type { ComponentManager } from '../../kube/component-base/component.ts';
 import { podDescription } from './container/pod.ts';
 import type { KubeletCore } from './core.ts';
-import { nodeReference } from './node/node-status.ts';
 import type { WorkerContext } from './pods/worker-context.ts';
 import { parseManifest } from './static-pods/manifest.ts';
 import { MirrorPods } from './static-pods/mirror-pods.ts';
 import { manifestSources } from './static-pods/sources.ts';
 import { StaticPods } from './static-pods/static-pods.ts';
+import { nodeReference } from './util/node-reference.ts';
 
 /** Runs also without a configured source, to remove the static and mirror pods of an earlier configuration. */
 export function startStaticPods(manager: ComponentManager, core: KubeletCore, context: WorkerContext): void {

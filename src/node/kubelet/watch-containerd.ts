@@ -7,7 +7,7 @@ import { orphanedNetns } from '../container-runtime/containerd/orphaned-netns.ts
 import { leasesOf, orphanedSnapshots } from '../container-runtime/containerd/orphaned-snapshots.ts';
 import { orphanedTasks } from '../container-runtime/containerd/orphaned-tasks.ts';
 import type { KubeletCore } from './core.ts';
-import { nodeReference } from './node/node-status.ts';
+import { nodeReference } from './util/node-reference.ts';
 
 /** For the containerd that Skiff runs: records an event when it dies, and cleans up after it. */
 export function watchContainerd(

@@ -32,6 +32,11 @@ export function reviewsAmong(groups: readonly string[], resources: readonly stri
 export const isPolicyConfiguration = (group: string, resource: string): boolean =>
   group === 'admissionregistration.k8s.io' && configurations.has(resource);
 
+/** Nor do its webhooks, to that or to their own configuration. */
+export const isAdmissionConfiguration = (group: string, resource: string): boolean =>
+  isPolicyConfiguration(group, resource) ||
+  (group === 'admissionregistration.k8s.io' && /^(mutating|validating)webhookconfigurations$/.test(resource));
+
 /** A `handles` function that skips reviews and the given operations, and without manifests also policy configuration. */
 export const handlesUnlessExempt =
   (manifests: StaticManifests | undefined, ...left: readonly AdmissionOperation[]) =>

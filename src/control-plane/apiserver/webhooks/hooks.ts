@@ -16,8 +16,8 @@ import type { ObjectReader } from '../cache/object-reader.ts';
 import type { AdmissionRequest } from '../interfaces/admission.ts';
 import type { ServedResource, Stored } from '../interfaces/core.ts';
 import type { Expression } from '../policies/activation.ts';
+import { isAdmissionConfiguration } from '../policies/exempt.ts';
 import type { StaticManifests } from '../static-admission/manifests.ts';
-import { isAdmissionConfiguration } from './plugins.ts';
 
 export interface Hook<W extends MutatingWebhook | ValidatingWebhook = MutatingWebhook | ValidatingWebhook> {
   readonly webhook: W;

@@ -3,7 +3,7 @@ import type { WebhookClient } from '../../../kube/component-base/webhook/client.
 import type { ObjectReader } from '../cache/object-reader.ts';
 import type { AdmissionOperation } from '../interfaces/admission.ts';
 import type { MatchContext } from '../policies/attributes.ts';
-import { isReview } from '../policies/exempt.ts';
+import { isAdmissionConfiguration, isReview } from '../policies/exempt.ts';
 import type { StaticManifests } from '../static-admission/manifests.ts';
 import type { InvocationOptions } from './invocation.ts';
 import type { WebhookMetrics } from './metrics.ts';
@@ -16,19 +16,6 @@ export interface WebhookOptions extends MatchContext, InvocationOptions {
   readonly client: WebhookClient;
   readonly metrics: WebhookMetrics;
 }
-
-const configurations: ReadonlySet<string> = new Set([
-  'mutatingadmissionpolicies',
-  'mutatingadmissionpolicybindings',
-  'mutatingwebhookconfigurations',
-  'validatingadmissionpolicies',
-  'validatingadmissionpolicybindings',
-  'validatingwebhookconfigurations',
-]);
-
-/** The API's webhooks never apply to admission configuration, so that a failing one can be repaired. */
-export const isAdmissionConfiguration = (group: string, resource: string): boolean =>
-  group === 'admissionregistration.k8s.io' && configurations.has(resource);
 
 /** From 1.37, webhooks skip reviews. */
 export function handlesWebhooks({ model, manifests }: WebhookOptions) {

@@ -13,7 +13,6 @@ import {
   writeExtraResources,
 } from '../dynamic-resources/claim-writes.ts';
 import { delegate, type ResourceClasses } from '../dynamic-resources/extended-resources.ts';
-import { deviceResourceRefusal, sharingProblem, withDeviceResources } from '../dynamic-resources/node-resource-fit.ts';
 import { bindClaims } from '../dynamic-resources/pre-bind.ts';
 import { AllocationError } from '../dynamic-resources/selectors.ts';
 import { stepLimit, timeLimit } from '../dynamic-resources/time-limit.ts';
@@ -21,6 +20,7 @@ import type { Status, TransientStatus } from '../framework/status.ts';
 import { type AnyPlugin, type Handle, normalizeByMaximum } from '../framework/types.ts';
 import type { CycleState } from '../model/cycle-state.ts';
 import type { PodInfo } from '../model/pod-info.ts';
+import { deviceResourceRefusal, sharingProblem, withDeviceResources } from './device-resource-fit.ts';
 
 const plugin = 'DynamicResources';
 /** The key of the pod with the resources that its devices take from the chosen node. */

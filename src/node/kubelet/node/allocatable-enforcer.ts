@@ -8,9 +8,9 @@ import type { CgroupFs } from '../cgroups/cgroup-fs.ts';
 import { cpuShares } from '../cgroups/resources.ts';
 import type { CgroupValues } from '../cgroups/values.ts';
 import type { KubeletConfig } from '../config/settings.ts';
+import { nodeReference } from '../util/node-reference.ts';
 import { periodicLoop } from '../util/sync-loop.ts';
 import { reservationOf, totalReservation } from './allocatable.ts';
-import { nodeReference } from './node-status.ts';
 
 export interface AllocatableEnforcerOptions {
   readonly config: KubeletConfig;

@@ -9,6 +9,7 @@ import type { Clock } from '../../../lib/async/clock.ts';
 import type { Logger } from '../../../lib/log.ts';
 import { milliseconds } from '../config/setting.ts';
 import type { KubeletConfig } from '../config/settings.ts';
+import { nodeReference } from '../util/node-reference.ts';
 import { periodicLoop } from '../util/sync-loop.ts';
 import { conditionEvents } from './condition-events.ts';
 import { renewLease } from './node-lease.ts';
@@ -18,7 +19,6 @@ import {
   type NodeObservation,
   newNode,
   nodeLabels,
-  nodeReference,
   nodeStatus,
 } from './node-status.ts';
 import { statusChanged, statusPatch } from './status-patch.ts';

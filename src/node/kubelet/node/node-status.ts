@@ -82,9 +82,6 @@ type Strings = Readonly<Record<string, string | undefined>>;
 const includes = (all: Strings = {}, wanted: Strings = {}): boolean =>
   Object.entries(wanted).every(([key, value = '']) => all[key] === value);
 
-/** The subject of node events. As in Kubernetes, the name stands in for the UID. */
-export const nodeReference = (name: string) => ({ kind: 'Node', name, uid: name });
-
 export interface NodeObservation {
   readonly now: number;
   readonly pressure: (condition: PressureCondition) => boolean;

@@ -1,4 +1,5 @@
 import type { Pod, Volume } from '../../../kube/api/core/v1.gen.ts';
+import type { ReportWarning } from './util/report-warning.ts';
 import type { VolumeUsage } from './util/volume-usage.ts';
 
 /** A container's bind mount, as in the CRI. */
@@ -54,8 +55,6 @@ export interface VolumeResize {
   readonly bytes: number;
   readonly grows: boolean;
 }
-
-export type ReportWarning = (pod: Pod, reason: string, message: string) => void;
 
 /** Mounts an image volume and returns its directory. */
 export type MountImage = (pod: Pod, volume: Volume) => Promise<string>;

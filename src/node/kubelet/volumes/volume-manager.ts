@@ -30,10 +30,11 @@ import { isClaim, mayBeCsi, needsRefresh, referencedObjects, usedVolumes } from 
 import { type MountedVolume, mounted, VolumeSetUp } from './set-up.ts';
 import { readFileWithin } from './sub-path.ts';
 import { podsOnDisk, tearDown } from './tear-down.ts';
-import type { MountImage, PodVolumes, ReportWarning, SizedVolumes, VolumeManager, VolumeResize } from './types.ts';
+import type { MountImage, PodVolumes, SizedVolumes, VolumeManager, VolumeResize } from './types.ts';
 import { volumeUsage } from './usage.ts';
 import { AttachLimitError, VolumeErrors } from './util/errors.ts';
 import { type Mounter, systemMounter } from './util/mounter.ts';
+import type { ReportWarning } from './util/report-warning.ts';
 import { ServiceAccountTokens } from './util/tokens.ts';
 import type { VolumeUsage } from './util/volume-usage.ts';
 

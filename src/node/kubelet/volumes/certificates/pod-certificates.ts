@@ -11,7 +11,7 @@ import { messageOf } from '../../../../lib/errors/message-of.ts';
 import { pemBlocks } from '../../../../lib/x509/pem-blocks.ts';
 import { pem } from '../../../../lib/x509/x509.ts';
 import { podDescription } from '../../container/pod.ts';
-import type { ReportWarning } from '../types.ts';
+import type { ReportWarning } from '../util/report-warning.ts';
 import { requestCertificate } from './request.ts';
 import { SharedInformer } from './shared-informer.ts';
 

@@ -20,7 +20,7 @@ import { silent as log } from '../../../../lib/log.ts';
 import { pemBlocks } from '../../../../lib/x509/pem-blocks.ts';
 import { ObjectCache } from '../object-cache.ts';
 import { type PayloadSources, projectedPayload } from '../payload.ts';
-import type { ReportWarning } from '../types.ts';
+import type { ReportWarning } from '../util/report-warning.ts';
 import { ServiceAccountTokens } from '../util/tokens.ts';
 import { PodCertificates } from './pod-certificates.ts';
 import { TrustBundles } from './trust-bundles.ts';

@@ -3,7 +3,7 @@ import type { Clock } from '../../../../lib/async/clock.ts';
 import type { Logger } from '../../../../lib/log.ts';
 import { retryDelays } from '../../../container-runtime/util/backoff.ts';
 import { rpcMessage } from '../../../container-runtime/util/rpc-error.ts';
-import { nodeReference } from '../../node/node-status.ts';
+import { nodeReference } from '../../util/node-reference.ts';
 import { reportIfSlow } from '../../util/slow-call.ts';
 import { type VolumeRecord, volumeKey } from './records.ts';
 

@@ -3,12 +3,12 @@ import { extraResourcesOf } from '../../../kube/api/helpers/extra-resources.ts';
 import { amountOf } from '../../../kube/api/helpers/resource-amounts.ts';
 import type { AllocationResult, ResourceClaim } from '../../../kube/api/resource/v1.gen.ts';
 import type { NodeInfo } from '../cache/node-info.ts';
+import type { Attempt } from '../dynamic-resources/attempt.ts';
+import { type DeviceUse, extraResources, podLevelShortage } from '../dynamic-resources/node-resources.ts';
+import type { ResourcePools } from '../dynamic-resources/pools.ts';
 import type { Status } from '../framework/status.ts';
 import type { PodInfo } from '../model/pod-info.ts';
 import { withEffectiveRequests } from '../model/resized-pods.ts';
-import type { Attempt } from './attempt.ts';
-import { type DeviceUse, extraResources, podLevelShortage } from './node-resources.ts';
-import type { ResourcePools } from './pools.ts';
 
 const FEATURE = 'DRAExtraNodeAllocatableResources';
 
