@@ -47,7 +47,7 @@ test.each<[object, object, string]>([
   [signal('SIGINT'), { os: { name: 'windows' } }, 'supported values: "SIGKILL", "SIGTERM"'],
   [{}, volume({ emptyDir: { mode: 0o1777 } }), 'accepted'],
   [{}, volume({ emptyDir: { mode: 0o2000 } }), 'mode: Invalid value: 1024: must be a number between 0 and 01777'],
-  [{}, key('MLDSA65'), 'accepted'],
+  [{ volumeMounts: [{ name: 'v', mountPath: '/v' }] }, key('MLDSA65'), 'accepted'],
   [{}, key('MLDSA1'), '"ED25519", "MLDSA44", "MLDSA65", "MLDSA87"'],
 ])('1.38 validates %j %j', async (container, spec, expected) => {
   expect(await outcome(create(servers[38], container, spec))).toContain(expected);

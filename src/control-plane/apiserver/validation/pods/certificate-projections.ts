@@ -10,7 +10,7 @@ import {
   satisfies,
 } from '../../../../kube/api/validation/constraints.ts';
 import { labelSelector } from '../../../../kube/api/validation/label-selector.ts';
-import { cases, define, orEmpty } from '../../../../kube/api/validation/rules.ts';
+import { cases, define, orEmpty, when } from '../../../../kube/api/validation/rules.ts';
 import { signerName } from '../certificates/certificates.ts';
 import { bundleNameProblems } from '../certificates/cluster-trust-bundle.ts';
 import { MIN_LIFETIME_SECONDS, maxLifetimeSeconds, userAnnotations } from '../certificates/pod-certificate-request.ts';
@@ -40,11 +40,17 @@ export const trustBundleProjection = define<ClusterTrustBundleProjection>(() =>
   ),
 );
 
+const keyType = oneOf('RSA3072', 'RSA4096', 'ECDSAP256', 'ECDSAP384', 'ECDSAP521', 'ED25519');
+const isMlDsa = (type: string): boolean => /^MLDSA(44|65|87)$/.test(type);
+
+/** 1.38 drops this error, so it must not also make the volume's mounts invalid. */
+export const mlDsaKeyType = define<PodCertificateProjection>(() => ({ keyType: when(isMlDsa, keyType) }));
+
 export const podCertificateProjection = define<PodCertificateProjection>(() => [
   {
     signerName: required(signerName),
     userAnnotations,
-    keyType: orEmpty(oneOf('RSA3072', 'RSA4096', 'ECDSAP256', 'ECDSAP384', 'ECDSAP521', 'ED25519')),
+    keyType: orEmpty(when((type) => !isMlDsa(type), keyType)),
     maxExpirationSeconds: [
       invalidIf(
         (seconds) => seconds < MIN_LIFETIME_SECONDS,

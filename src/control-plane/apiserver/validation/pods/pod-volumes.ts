@@ -52,7 +52,7 @@ import {
   sharedSources,
   sourcesWithSecret,
 } from '../storage/volume-sources.ts';
-import { podCertificateProjection, trustBundleProjection } from './certificate-projections.ts';
+import { mlDsaKeyType, podCertificateProjection, trustBundleProjection } from './certificate-projections.ts';
 import { containerResourceField, podField } from './downward-api.ts';
 import { pullPolicy } from './pod-containers.ts';
 import type { PodScope } from './pod-scope.ts';
@@ -246,6 +246,7 @@ export const podVolumes = define<readonly Volume[], PodScope>(() =>
       custom((volume, _, { volumes }) => void volumes.set(volume.name, volume)),
     ),
     {
+      projected: { sources: each({ podCertificate: mlDsaKeyType }) },
       persistentVolumeClaim: {
         claimName: invalidIf(
           (name, _, scope) => name && ephemeralClaims(scope).has(name),
