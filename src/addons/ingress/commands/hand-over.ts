@@ -57,6 +57,7 @@ export async function handOverTo(
   name: string | undefined,
   { force }: HandOverOptions,
 ): Promise<string> {
+  if ((await findRecord(client))?.data?.state === 'returning') await takeBack(client, CLASS_NAME);
   const api = client.resource(ingressclasses);
   const [{ items: classes }, { items }, record] = await Promise.all([
     api.list(''),
@@ -104,7 +105,7 @@ export async function handOverTo(
   if (own) {
     // Left by a hand-over whose record was deleted.
     if (findStandIn(classes)) await api.delete('', STAND_IN.name);
-    await api.create('', standInFor(own));
+    await api.create('', standInFor(saveClass(own)));
     await api.delete('', to, { preconditions: { uid: own.metadata.uid } });
   }
   if (!target || own || (await hasNoReadyPod(client, target)))
@@ -132,11 +133,12 @@ export async function takeBack(client: Client, name: string): Promise<void> {
   if (!record) return;
   const current = decodeHandOver(record);
   if (name !== CLASS_NAME) {
-    if (name !== current.to || current.state !== 'requested') return;
+    if (name !== current.to || current.state === 'active') return;
     const existing = await client.resource(ingressclasses).get('', name).catch(unlessNotFound);
     if (existing && !isOwnClass(existing)) return;
   }
-  await client.resource(configmaps).update({ ...record, data: encodeHandOver({ ...current, state: 'returning' }) });
+  const data = encodeHandOver({ ...current, state: 'returning', returnsAt: undefined });
+  await client.resource(configmaps).update({ ...record, data });
   await waitFor(async () => !(await findRecord(client)));
 }
 

@@ -3,11 +3,12 @@ import { endpointslices } from '../../../kube/api/discovery/v1.gen.ts';
 import { type IngressClass, ingressclasses, ingresses } from '../../../kube/api/networking/v1.gen.ts';
 import type { AddonContext } from '../../../kube/component-base/addon.ts';
 import type { Running } from '../../../kube/component-base/component.ts';
+import type { Timer } from '../../../lib/async/clock.ts';
 import type { SourceDefinition } from '../model/source.ts';
 import { startLoop } from '../state/loop.ts';
 import { CLASS_NAME, isOwnClass, ownClassLookup, STAND_IN } from './classes/class.ts';
 import { isStarting } from './classes/controller-start.ts';
-import { HAND_OVER } from './classes/hand-over.ts';
+import { HAND_OVER, RETURN_DELAY_MS } from './classes/hand-over.ts';
 import { keepClass } from './classes/keep-class.ts';
 import { traefikTypes } from './classes/traefik-resources.ts';
 import { watchUnserved } from './unserved.ts';
@@ -48,16 +49,22 @@ function watch(context: AddonContext, setActive: (active: boolean) => void): Run
   });
   // Once active the source stays active, so that it can clear the status of its last Ingress.
   let active = false;
+  let timer: Timer | undefined;
   const loop = startLoop(context, 'ingress-class', async () => {
     if (!classInformer.synced || !ingressInformer.synced || !records.synced) return;
     const classes = classInformer.store.list();
     active ||= ingressInformer.store.list().some(ownClassLookup(classes));
     setActive(active);
     const handOver = records.store.get(HAND_OVER.namespace, HAND_OVER.name);
+    const now = context.clock.now();
+    const untilReturn = Math.min(Number(handOver?.data?.returnsAt) - now, RETURN_DELAY_MS);
+    timer?.stop();
+    if (untilReturn > 0) timer = context.clock.after(untilReturn, () => loop.trigger());
     await keepClass(context.client, {
       classes,
       ingresses: ingressInformer.store.list(),
       handOver,
+      now,
       isStarting: waitsFor,
     });
   });
@@ -88,6 +95,7 @@ function watch(context: AddonContext, setActive: (active: boolean) => void): Run
     async stop() {
       for (const remove of removers) remove();
       await Promise.all([loop.stop(), unserved.stop()]);
+      timer?.stop();
     },
   };
 }

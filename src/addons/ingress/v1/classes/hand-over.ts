@@ -19,7 +19,12 @@ export interface HandOver {
   /** "requested" until that class exists and its controller has started, and "returning" after `skiff ingress serve`. */
   readonly state: 'requested' | 'active' | 'returning';
   readonly saved: readonly SavedClass[];
+  /** After an uninstall, the class `to` returns at this time, and a stand-in serves until then. */
+  readonly returnsAt?: number;
 }
+
+/** `helm uninstall --wait` would wait for a class that has returned under the name of the chart's. */
+export const RETURN_DELAY_MS = 30_000;
 
 interface SavedClass {
   readonly name: string;
@@ -35,10 +40,10 @@ export const saveClass = ({ metadata: { name, labels = {}, annotations = {} }, s
   annotations,
 });
 
-export function standInFor({ metadata, spec }: IngressClass): Draft<IngressClass> {
-  const { [DEFAULT_ANNOTATION]: isDefault, ...kept } = metadata.annotations ?? {};
-  const annotations = { ...kept, [STAND_IN.of]: metadata.name, ...(isDefault && { [STAND_IN.isDefault]: isDefault }) };
-  return { metadata: { name: STAND_IN.name, annotations }, spec };
+export function standInFor({ name, controller, annotations: own }: SavedClass): Draft<IngressClass> {
+  const { [DEFAULT_ANNOTATION]: isDefault, ...kept } = own;
+  const annotations = { ...kept, [STAND_IN.of]: name, ...(isDefault && { [STAND_IN.isDefault]: isDefault }) };
+  return { metadata: { name: STAND_IN.name, annotations }, spec: { controller } };
 }
 
 export const findStandIn = (classes: readonly IngressClass[]): IngressClass | undefined =>
@@ -46,7 +51,12 @@ export const findStandIn = (classes: readonly IngressClass[]): IngressClass | un
     (one) => one.metadata.name === STAND_IN.name && isOwnClass(one) && one.metadata.annotations?.[STAND_IN.of],
   );
 
-export const encodeHandOver = ({ to, state, saved }: HandOver) => ({ to, state, saved: JSON.stringify(saved) });
+export const encodeHandOver = ({ to, state, saved, returnsAt }: HandOver) => ({
+  to,
+  state,
+  saved: JSON.stringify(saved),
+  ...(returnsAt !== undefined && { returnsAt: String(returnsAt) }),
+});
 
 const strings = (value: unknown): Record<string, string> =>
   Object.fromEntries(Object.entries(isJsonObject(value) ? value : {}).map(([key, text]) => [key, String(text)]));
@@ -65,7 +75,7 @@ export function decodeHandOver({ data = {} }: Pick<ConfigMap, 'data'>): HandOver
     labels: strings(labels),
     annotations: strings(annotations),
   }));
-  return { to: data.to, state, saved };
+  return { to: data.to, state, saved, ...(data.returnsAt && { returnsAt: Number(data.returnsAt) }) };
 }
 
 export const isHandedOver = ({ metadata }: IngressClass): boolean =>
@@ -81,9 +91,10 @@ export type HandOverStep =
 export function nextStep(
   handOver: HandOver,
   classes: readonly IngressClass[],
+  now: number,
   isStarting: (target: IngressClass) => boolean = () => false,
 ): HandOverStep | undefined {
-  const { to, state, saved } = handOver;
+  const { to, state, saved, returnsAt = 0 } = handOver;
   const named = (name: string) => classes.find(({ metadata }) => metadata.name === name);
   const own = named(CLASS_NAME);
   const target = classes.find((one) => one.metadata.name === to && !isOwnClass(one));
@@ -104,9 +115,14 @@ export function nextStep(
     return { type: 'create', ingressClass: { metadata: { name: CLASS_NAME, annotations }, spec: target.spec } };
   }
   // Recorded first, because the class that returns may have the name of the one that is gone.
-  if (state === 'active') return { type: 'record', handOver: { ...handOver, state: 'returning' } };
+  if (state === 'active')
+    return { type: 'record', handOver: { ...handOver, state: 'returning', returnsAt: now + RETURN_DELAY_MS } };
   if (own && isHandedOver(own)) return { type: 'delete', ingressClass: own };
-  const missing = saved.find(({ name }) => !named(name));
+  const absent = saved.filter(({ name }) => !named(name));
+  const delayed = absent.find(({ name }) => name === to && now < returnsAt);
+  if (delayed && !named(STAND_IN.name)) return { type: 'create', ingressClass: standInFor(delayed) };
+  const missing = absent.find((one) => one !== delayed);
+  if (delayed && !missing) return undefined;
   if (!missing) return standIn ? { type: 'delete', ingressClass: standIn } : { type: 'finish' };
   const { controller, ...metadata } = missing;
   return { type: 'create', ingressClass: { metadata, spec: { controller } } };

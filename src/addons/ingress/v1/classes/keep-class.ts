@@ -9,12 +9,16 @@ interface Observed {
   readonly classes: readonly IngressClass[];
   readonly ingresses: readonly Ingress[];
   readonly handOver: ConfigMap | undefined;
+  readonly now: number;
   readonly isStarting: (target: IngressClass) => boolean;
 }
 
 /** Makes at most one write, whose event leads to the next call. */
-export async function keepClass(client: Client, { classes, ingresses, handOver, isStarting }: Observed): Promise<void> {
-  const step = handOver && nextStep(decodeHandOver(handOver), classes, isStarting);
+export async function keepClass(
+  client: Client,
+  { classes, ingresses, handOver, now, isStarting }: Observed,
+): Promise<void> {
+  const step = handOver && nextStep(decodeHandOver(handOver), classes, now, isStarting);
   if (step) return takeStep(client, handOver, step).catch(unlessOutdated);
   const api = client.resource(ingressclasses);
   const own = classes.find(({ metadata }) => metadata.name === CLASS_NAME);
