@@ -102,7 +102,7 @@ export function validator<T>(build: Build<T, Write<T>, undefined>): (object: T) 
   return (object) => run(object);
 }
 
-interface PacedValidator<T> {
+export interface PacedValidator<T> {
   (object: T, old?: T, version?: { readonly minor: Minor }): FieldError[] | Promise<FieldError[]>;
   /** Validates a new object without yielding. */
   atOnce(object: T, minor: Minor): FieldError[];
