@@ -57,11 +57,12 @@ describe.each([36, 37, 38] as const)('1.%i', async (minor) => {
     );
   });
 
-  test.runIf(minor >= 38)('a pod that asks for no network is refused', async () => {
-    const pods = `${await namespace()}/pods`;
-    expect(await refusal(pods, pod({ podNetwork: 'Isolated' }))).toContain('spec.podNetwork: Forbidden');
-    expect((await done('POST', pods, pod({ podNetwork: 'Default' }))).spec).not.toHaveProperty('podNetwork');
-  });
+  if (minor >= 38)
+    test('a pod that asks for no network is refused', async () => {
+      const pods = `${await namespace()}/pods`;
+      expect(await refusal(pods, pod({ podNetwork: 'Isolated' }))).toContain('spec.podNetwork: Forbidden');
+      expect((await done('POST', pods, pod({ podNetwork: 'Default' }))).spec).not.toHaveProperty('podNetwork');
+    });
 
   test('OpenAPI requires the spec of a Deployment from 1.37', async () => {
     const { schemas } = (await done('GET', '/openapi/v3/apis/apps/v1')).components;
@@ -76,14 +77,15 @@ describe.each([36, 37, 38] as const)('1.%i', async (minor) => {
     );
   });
 
-  test.runIf(minor >= 38)('a value that only this version accepts does not let a resize change volumes', async () => {
-    const at = await namespace();
-    const spec = { securityContext: { seLinuxChangePolicy: 'MountOption' }, automountServiceAccountToken: false };
-    await done('POST', `${at}/pods`, pod({ ...spec, volumes: [{ name: 'v', emptyDir: {} }] }));
-    const change = { spec: { volumes: [{ name: 'v', hostPath: { path: '/' } }] } };
-    for (const path of ['p/resize', 'p'])
-      expect((await ask('PATCH', `${at}/pods/${path}`, change, MERGE)).status).toBe(422);
-  });
+  if (minor >= 38)
+    test('a value that only this version accepts does not let a resize change volumes', async () => {
+      const at = await namespace();
+      const spec = { securityContext: { seLinuxChangePolicy: 'MountOption' }, automountServiceAccountToken: false };
+      await done('POST', `${at}/pods`, pod({ ...spec, volumes: [{ name: 'v', emptyDir: {} }] }));
+      const change = { spec: { volumes: [{ name: 'v', hostPath: { path: '/' } }] } };
+      for (const path of ['p/resize', 'p'])
+        expect((await ask('PATCH', `${at}/pods/${path}`, change, MERGE)).status).toBe(422);
+    });
 
   test('seLinuxChangePolicy may be MountOption from 1.37', async () => {
     const body = pod({ securityContext: { seLinuxChangePolicy: 'MountOption' } });
