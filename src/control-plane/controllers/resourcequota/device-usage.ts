@@ -1,12 +1,10 @@
-import { type Pod, pods, type ResourceQuotaSpec } from '../../../kube/api/core/v1.gen.ts';
+import { pods, type ResourceQuotaSpec } from '../../../kube/api/core/v1.gen.ts';
 import { addResources, type ResourceList } from '../../../kube/api/helpers/pod-resources.ts';
+import { isKind } from '../../../kube/api/machinery/object-ref.ts';
 import type { KubeObject } from '../../../kube/api/machinery/resource.ts';
 import { type DeviceLookup, isSharedWithClaims } from '../../../kube/api/quota/devices.ts';
-import { type DeviceClass, type ResourceClaim, resourceclaims } from '../../../kube/api/resource/v1.gen.ts';
+import { type DeviceClass, resourceclaims } from '../../../kube/api/resource/v1.gen.ts';
 import { isOverdue, usageIn } from './counting.ts';
-
-const isPod = (object: KubeObject): object is Pod => object.kind === pods.kind;
-const isClaim = (object: KubeObject): object is ResourceClaim => object.kind === resourceclaims.kind;
 
 /** The names in a quota that both pods and ResourceClaims use. */
 export const sharedNames = ({ hard = {} }: ResourceQuotaSpec, classes: readonly DeviceClass[]): string[] =>
@@ -21,11 +19,11 @@ export function deviceLookup(
   let byName: ReadonlyMap<string, KubeObject> | undefined;
   return {
     classes: () => classes,
-    claims: () => claims.filter(isClaim),
+    claims: () => claims.filter((one) => isKind(one, resourceclaims)),
     pod(name) {
       byName ??= new Map(allPods.map((pod) => [pod.metadata.name, pod]));
       const pod = byName.get(name);
-      return pod && isPod(pod) && !isOverdue(pod, now) ? pod : undefined;
+      return isKind(pod, pods) && !isOverdue(pod, now) ? pod : undefined;
     },
   };
 }
